@@ -1,6 +1,6 @@
 /**
- * Runs recorded and random scripts in redis-server and in our Lua engine. COMPAT_SEEDS=n runs more random ones, and COMPAT_FIRST_SEED=n
- * sets the first seed. REWRITE=1 records the replies again.
+ * Compares Ferrite's Lua engine with redis-server's, using recorded and random scripts. COMPAT_SEEDS=n runs more random scripts,
+ * and COMPAT_FIRST_SEED=n sets the first seed. REWRITE=1 records the replies again.
  */
 import { writeFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -22,7 +22,7 @@ const SEEDS = Number(process.env["COMPAT_SEEDS"] ?? scaled(300));
 const FIRST_SEED = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);
 const SEEDS_AT_ONCE = 50;
 
-describe.skipIf(missingRedis() !== null)("scripts", () => {
+describe.skipIf(missingRedis() !== null)("Lua scripts", () => {
   const ours = new ShownScripts();
   let redis: RedisServer;
   let session: Session;
@@ -59,7 +59,7 @@ describe.skipIf(missingRedis() !== null)("scripts", () => {
     }
   }
 
-  test("in the recording have the replies that redis-server gives", async () => {
+  test("in the fixture file have recorded replies that match those of a real redis-server", async () => {
     const recorded = readRecording();
     const answers = await runInRedis(recorded.map(({ script }) => script));
     if (process.env["REWRITE"] === "1") {
@@ -74,11 +74,11 @@ describe.skipIf(missingRedis() !== null)("scripts", () => {
     }
   });
 
-  test("that are generated at random give the same results", async () => {
+  test("that are generated at random give the same results in Ferrite and redis-server", async () => {
     await compareRandom((generator) => generator.program());
   });
 
-  test("with random syntax errors are refused with the same messages", async () => {
+  test("with random syntax errors get the same error messages from Ferrite and redis-server", async () => {
     await compareRandom((generator) => {
       const text = generator.almostProgram().replaceAll("]====]", "");
       return `return loadstring([====[\n${text}]====], '@made_up')`;

@@ -1,4 +1,7 @@
-/** Monitoring and administration commands: sends the same requests to redis-server and to a Ferrite server, each with one database. */
+/**
+ * Sends the same monitoring and administration commands to redis-server and to Ferrite, and compares the replies. Both servers are
+ * configured with a single database.
+ */
 import { parseConfig } from "@ferrite/node/config";
 import { Settings } from "@ferrite/node/simulation";
 import { expect, test } from "vitest";
@@ -62,7 +65,7 @@ async function transcript(session: Session, lines: readonly string[]): Promise<s
 }
 
 test.skipIf(missing !== null).each([2, 3] as const)(
-  "both servers give the same replies in RESP%d, and the same digests for the same data",
+  "redis-server and Ferrite give the same replies to monitoring commands in RESP%d, and the same DEBUG DIGEST for the same data",
   async (protocol) => {
     const redis = await startRedis(0, null, ["--enable-debug-command", "yes"]);
     try {

@@ -1,6 +1,7 @@
 /**
- * Pub/sub and client tracking: runs random conversations against redis-server and a three-node cluster. The clients use different nodes
- * wherever that must make no difference. COMPAT_SEEDS=n runs more seeds.
+ * Sends the same random pub/sub and client tracking commands to redis-server and to a three-node cluster, and compares what each
+ * client receives. Pub/sub clients are spread over the nodes, while tracking clients share one node. COMPAT_SEEDS=n runs more
+ * seeds.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { scaled } from "../depth.ts";
@@ -87,59 +88,59 @@ const tracked: Maker = (random) => {
   ]);
 };
 
-describe.skipIf(missing !== null)(
-  "Subscribers and tracking clients receive the same as from redis-server",
-  () => {
-    let redis: RedisServer;
-    let redisPort: number;
-    let cluster: TestCluster;
+describe.skipIf(missing !== null)("A cluster sends the same data as redis-server", () => {
+  let redis: RedisServer;
+  let redisPort: number;
+  let cluster: TestCluster;
 
-    beforeAll(async () => {
-      [redisPort] = await freePorts(1);
-      redis = await startRedis(redisPort);
-      cluster = await TestCluster.start();
-    });
-    afterAll(async () => {
-      await cluster.close();
-      await redis.stop();
-    });
+  beforeAll(async () => {
+    [redisPort] = await freePorts(1);
+    redis = await startRedis(redisPort);
+    cluster = await TestCluster.start();
+  });
+  afterAll(async () => {
+    await cluster.close();
+    await redis.stop();
+  });
 
-    /** `nodeOf` maps a client's index in NAMES to its node. */
-    async function compare(seed: number, maker: Maker, nodeOf: (index: number) => number) {
-      const random = new Prng(seed);
-      const theirs = await Conversation.open(PROTOCOLS, () => redisPort);
-      const ours = await Conversation.open(
-        PROTOCOLS,
-        (name) => cluster.nodes[nodeOf(NAMES.indexOf(name))].port,
-      );
-      const history: string[] = [];
-      try {
-        const lines: Line[] = [
-          { client: "b", words: ["FLUSHALL"] },
-          ...Array.from({ length: LINES_PER_SEED }, () => ({
-            client: random.pick(NAMES),
-            words: maker(random),
-          })),
-        ];
-        for (const line of lines) {
-          history.push(`${line.client}> ${line.words.join(" ")}`);
-          const expected = await theirs.say(line);
-          expect(await ours.say(line), `seed ${seed}:\n${history.join("\n")}`).toEqual(expected);
-        }
-      } finally {
-        theirs.close();
-        ours.close();
+  /**
+   * Runs one random sequence of commands on both servers. `nodeOf` maps a client's index in NAMES to the node that it connects
+   * to.
+   */
+  async function compare(seed: number, maker: Maker, nodeOf: (index: number) => number) {
+    const random = new Prng(seed);
+    const theirs = await Conversation.open(PROTOCOLS, () => redisPort);
+    const ours = await Conversation.open(
+      PROTOCOLS,
+      (name) => cluster.nodes[nodeOf(NAMES.indexOf(name))].port,
+    );
+    const history: string[] = [];
+    try {
+      const lines: Line[] = [
+        { client: "b", words: ["FLUSHALL"] },
+        ...Array.from({ length: LINES_PER_SEED }, () => ({
+          client: random.pick(NAMES),
+          words: maker(random),
+        })),
+      ];
+      for (const line of lines) {
+        history.push(`${line.client}> ${line.words.join(" ")}`);
+        const expected = await theirs.say(line);
+        expect(await ours.say(line), `seed ${seed}:\n${history.join("\n")}`).toEqual(expected);
       }
+    } finally {
+      theirs.close();
+      ours.close();
     }
+  }
 
-    const numbers = Array.from({ length: seeds }, (_, at) => firstSeed + at);
+  const numbers = Array.from({ length: seeds }, (_, at) => firstSeed + at);
 
-    test.each(numbers)("pub/sub messages between clients at all nodes, seed %i", async (seed) => {
-      await compare(seed, messages, (index) => (index + seed) % 3);
-    });
+  test.each(numbers)("to pub/sub clients that are spread over all nodes, seed %i", async (seed) => {
+    await compare(seed, messages, (index) => (index + seed) % 3);
+  });
 
-    test.each(numbers)("invalidations for clients at one node, seed %i", async (seed) => {
-      await compare(seed, tracked, () => seed % 3);
-    });
-  },
-);
+  test.each(numbers)("to tracking clients that share one node, seed %i", async (seed) => {
+    await compare(seed, tracked, () => seed % 3);
+  });
+});

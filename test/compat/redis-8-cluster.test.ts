@@ -1,4 +1,7 @@
-/** The newer commands and `announce-redis-version` on a cluster of three, in which one node announces 7.2. */
+/**
+ * Tests the commands of Redis 8 and the `announce-redis-version` setting on a three-node cluster, in which one node announces
+ * version 7.2.
+ */
 import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import {
@@ -18,7 +21,7 @@ const TRANSCRIPT = new URL(
 );
 
 let cluster: TestCluster;
-/** `plain` and `announcing` are the indexes of two followers. */
+/** The indexes of the two followers: `plain` has the default settings, and `announcing` announces version 7.2. */
 let plain: number;
 let announcing: number;
 
@@ -52,7 +55,7 @@ test("a follower with the default settings gives the recorded replies of Redis 8
   }
 });
 
-test("the announced version changes only the number in INFO and HELLO", async () => {
+test("`announce-redis-version` changes the version in INFO and HELLO, but not the version that scripts see", async () => {
   expect(await call(plain, "INFO server")).toContain("redis_version:8.8.0\r\n");
   expect(await call(announcing, "INFO server")).toContain("redis_version:7.2.0\r\n");
   expect(await call(announcing, "HELLO")).toContain("7.2.0");
@@ -63,7 +66,10 @@ test("the announced version changes only the number in INFO and HELLO", async ()
   expect(await call(plain, "LRANGE seen 0 -1")).toEqual([...once, ...once]);
 });
 
-/** A tracking client sends the first request. If there is a second, the first blocks and another client sends it. */
+/**
+ * In each step, a client with tracking enabled sends the first request. If the step has a second request, the first one blocks, and
+ * another client sends the second to wake it.
+ */
 const CONVERSATION: readonly (readonly [string, string?])[] = [
   ["FLUSHALL"],
   ["CLIENT TRACKING ON"],
@@ -127,7 +133,7 @@ test.skipIf(missingRedis() !== null)(
   },
 );
 
-test("a consumer that blocks with CLAIM gets an entry once it is idle, and does not flood the log", async () => {
+test("a consumer that blocks in XREADGROUP with CLAIM gets a pending entry once it has been idle long enough, and adds few Raft log entries while it waits", async () => {
   await call(plain, "XGROUP CREATE jobs g 0 MKSTREAM");
   const applied = async () => Number((await cluster.status(plain)).get("applied_index"));
   const before = await applied();
@@ -140,7 +146,7 @@ test("a consumer that blocks with CLAIM gets an entry once it is idle, and does 
   ]);
 });
 
-test("a retried XADD adds nothing after the leader was killed", async () => {
+test("an XADD with IDMP that is retried after the leader was killed adds no duplicate entry", async () => {
   const leader = await cluster.leader();
   const id = await call(leader, "XADD orders IDMP shop 17 * item book");
   await cluster.end(leader, "SIGKILL");

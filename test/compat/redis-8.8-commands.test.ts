@@ -103,7 +103,7 @@ function streamRequests(): string[][] {
   ];
 }
 
-/** An entry that XNACK has released counts as idle since 1970. */
+/** Masks timestamps and the idle times of entries released by XNACK, which count from 1970 and so depend on the clock. */
 const withoutTimes = (reply: Buffer): string =>
   reply.toString("latin1").replaceAll(/:\d{13}\r/g, ":time\r");
 
@@ -131,7 +131,7 @@ describe.skipIf(missingRedis() !== null)("redis-server and Ferrite", () => {
     expect(actual[at], history.join("; ")).toBe(expected[at]);
   });
 
-  test("restore each other's streams with the XNACK-released entries in the same order", async () => {
+  test("restore each other's DUMP of a stream, and keep the order of the entries that XNACK has released", async () => {
     const [theirs, ours] = [await redis.target.open(2), await new TableTarget().open(2)];
     const claim = ["XREADGROUP", "GROUP", "g", "c", "CLAIM", HOUR_MS, "STREAMS", "s", ">"];
     for (const [from, to] of [

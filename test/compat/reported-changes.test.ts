@@ -1,7 +1,7 @@
 /**
- * Sends random requests to our command table. Every key whose value changed must be reported as changed. Every reported key must have
- * changed, unless the command writes unconditionally. No redis-server is needed. COMPAT_SEEDS=n runs more seeds, and
- * COMPAT_FIRST_SEED=n sets the first one.
+ * Checks which keys Ferrite's commands report to the change listener, which drives keyspace events and client-side cache
+ * invalidation. Every key that a random request changes must be reported. Every reported key must have changed, unless the command
+ * writes unconditionally. No redis-server is needed. COMPAT_SEEDS=n runs more seeds, and COMPAT_FIRST_SEED=n sets the first seed.
  */
 import { expect, test } from "vitest";
 import { scaled } from "../depth.ts";
@@ -61,7 +61,7 @@ const UNCONDITIONAL_WRITES = new Set(
 
 type Values = ReadonlyMap<string, string>;
 
-/** Value and expiry of each key. */
+/** Returns the serialized value and the expiry time of each key. */
 function valuesOf(evaluator: Evaluator): Values {
   const { keyspace } = evaluator;
   const names: string[] = [];
@@ -107,7 +107,7 @@ function wrongReports(
 }
 
 test.each(PROFILES)(
-  "every changed key is reported, and every reported key has changed (%s)",
+  "random commands report exactly the keys that they change, apart from the listed exceptions (%s)",
   (profile) => {
     const recorder = new RecordedKeyEvents();
     const evaluator = new Evaluator({ nowMs: () => NOW_MS, random: () => 0.5 });

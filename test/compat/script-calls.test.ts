@@ -1,6 +1,6 @@
 /**
- * Runs random requests from scripts in redis-server and in our command table, to compare how replies are converted to Lua and back.
- * COMPAT_SEEDS=n runs more seeds, and COMPAT_FIRST_SEED=n sets the first one. A difference names its seed.
+ * Calls random commands from Lua scripts in redis-server and in Ferrite, to compare how each converts replies to Lua values and
+ * back. COMPAT_SEEDS=n runs more seeds, and COMPAT_FIRST_SEED=n sets the first seed. A failure message includes the seed.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { scaled } from "../depth.ts";
@@ -30,7 +30,10 @@ function unwrapped(reply: Buffer): Buffer {
   return reply.subarray(wrapping.length);
 }
 
-/** The reply to COMMAND depends on the node's version, so a script, which must give the same result on all nodes, cannot call it. */
+/**
+ * Accepts the known differences. A script must give the same result on all nodes, so it may not call COMMAND, whose reply depends
+ * on the node's version, or read a key's access statistics.
+ */
 const explain: Explain = (words, theirs, ours) => {
   const command = words.slice(WORDS_BEFORE);
   if (command[0].toLowerCase() === "command") return "COMMAND is refused in scripts";

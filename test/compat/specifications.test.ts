@@ -22,12 +22,12 @@ const OTHER_FLAGS: readonly (readonly [names: RegExp, flags: readonly string[]])
   [/^sinterstore$/, ["OW", "RW"]],
 ];
 
-test("The command table has the command families that are compared", () => {
+test("the list of commands to compare has more than 50 entries, including subcommands", () => {
   expect(names).toEqual(expect.arrayContaining(["get", "del", "object|encoding", "command|docs"]));
   expect(names.length).toBeGreaterThan(50);
 });
 
-describe.skipIf(missing !== null).each([2, 3] as const)("In RESP%d", (protocol) => {
+describe.skipIf(missing !== null).each([2, 3] as const)("In RESP%d,", (protocol) => {
   let redis: RedisServer;
   let theirs: Session;
   let ours: Session;
@@ -41,19 +41,22 @@ describe.skipIf(missing !== null).each([2, 3] as const)("In RESP%d", (protocol) 
     await redis.stop();
   });
 
-  test.each(names)("%s has the same description as in redis-server", async (name) => {
-    for (const part of ["INFO", "DOCS"]) {
-      const request = [encodeWords(["COMMAND", part, name])];
-      const [expected] = await theirs.exchange(request);
-      const [actual] = await ours.exchange(request);
-      expect(comparable(name, part, actual)).toEqual(comparable(name, part, expected));
-    }
-  });
+  test.each(names)(
+    "%s has the same COMMAND INFO and COMMAND DOCS as in redis-server",
+    async (name) => {
+      for (const part of ["INFO", "DOCS"]) {
+        const request = [encodeWords(["COMMAND", part, name])];
+        const [expected] = await theirs.exchange(request);
+        const [actual] = await ours.exchange(request);
+        expect(comparable(name, part, actual)).toEqual(comparable(name, part, expected));
+      }
+    },
+  );
 });
 
 /**
- * Omits the subcommands. Redis lists them in a hash order that changes with every start, and Ferrite may have fewer. Each of Ferrite's
- * is compared separately under its own name.
+ * Returns the comparable part of a reply, which omits the subcommands. Redis lists them in an order that changes with every start,
+ * and Ferrite may have fewer. Each subcommand that Ferrite has is compared in a separate test.
  */
 function comparable(name: string, part: string, raw: Buffer): string {
   const flags = OTHER_FLAGS.find(([names]) => names.test(name))?.[1] ?? [];

@@ -1,6 +1,7 @@
 /**
- * Transactions and WATCH: several clients send the same requests in the same order to different nodes of a cluster, and to one
- * redis-server. COMPAT_SEEDS=n runs more seeds. A difference is shown with its seed and the preceding requests.
+ * Compares transactions and WATCH with redis-server. Several clients send the same requests in the same order to different nodes of
+ * a cluster, and to one redis-server. COMPAT_SEEDS=n runs more seeds. A difference is shown with its seed and the preceding
+ * requests.
  */
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -20,7 +21,7 @@ const missing = missingRedis();
 const seeds = Number(process.env["COMPAT_SEEDS"] ?? scaled(4));
 const firstSeed = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);
 const REQUESTS_PER_SEED = 120;
-/** Assigned to the nodes round-robin, so the last client shares a node with the first. */
+/** The clients are assigned to the three nodes round-robin, so the last client shares a node with the first. */
 const CLIENTS = ["a", "b", "c", "d"];
 const EXPIRED_MS = 3500;
 
@@ -63,7 +64,7 @@ describe.skipIf(missing !== null)("Transactions behave as in redis-server:", () 
         }
         const [reply] = await sessions.get(who)!.exchange([encodeWords(words)]);
         transcript.push(`${who}> ${words.join(" ")}: ${withoutServerFields(escapeBytes(reply))}`);
-        // The next client may log in at another node.
+        // Wait until all nodes have applied the ACL change, because the next client may log in at another node.
         if (words[0] === "ACL" && targets === nodes) await cluster.caughtUp();
       }
       return transcript;
@@ -100,7 +101,7 @@ describe.skipIf(missing !== null)("Transactions behave as in redis-server:", () 
       const random = new Prng(seed);
       return {
         seed,
-        // SWAPDB is excluded, because it aborts an EXEC that is in flight.
+        // SWAPDB is excluded because of a known difference: in Ferrite, it aborts a pipelined EXEC that is still in flight.
         requests: Array.from({ length: REQUESTS_PER_SEED }, () => nextRequest(random)).filter(
           ([name]) => name !== "SWAPDB",
         ),

@@ -1,4 +1,7 @@
-/** Checks the recorded transcripts against redis-server. `REWRITE=1` records them again. */
+/**
+ * Checks that the recorded replies, which the unit tests replay, match those of a real redis-server. `REWRITE=1` records them
+ * again.
+ */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";

@@ -1,6 +1,6 @@
 /**
- * Evaluates FILTER expressions of VSIM in redis-server and in our filter. COMPAT_SEEDS=n generates more, and COMPAT_FIRST_SEED=n sets
- * the first seed. REWRITE=1 records the results that the unit tests replay.
+ * Evaluates FILTER expressions of VSIM in redis-server and in Ferrite, and compares the results. COMPAT_SEEDS=n generates more
+ * expressions, and COMPAT_FIRST_SEED=n sets the first seed. REWRITE=1 records the results that the unit tests replay.
  */
 import { writeFileSync } from "node:fs";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
@@ -25,7 +25,7 @@ const FIRST_SEED = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);
 const RECORDED = 600;
 const AT_ONCE = 500;
 
-describe.skipIf(missing !== null)("redis-server 8 and Ferrite", () => {
+describe.skipIf(missing !== null)("VSIM FILTER expressions", () => {
   let redis: RedisServer;
   let session: Session;
 
@@ -63,7 +63,7 @@ describe.skipIf(missing !== null)("redis-server 8 and Ferrite", () => {
     );
   }
 
-  test("match the same elements with the recorded expressions", async () => {
+  test("in the fixture file have recorded results that match those of redis-server 8", async () => {
     if (process.env["REWRITE"] === "1") {
       const expressions = [...new Set(randomExpressions(1, RECORDED * 2))].slice(0, RECORDED);
       const results = await askRedis(expressions);
@@ -75,7 +75,7 @@ describe.skipIf(missing !== null)("redis-server 8 and Ferrite", () => {
     expect(results).toEqual(recorded.map(({ answer }) => answer));
   });
 
-  test("match the same elements with random expressions", async () => {
+  test("that are generated at random select the same elements in Ferrite and redis-server 8", async () => {
     for (let first = FIRST_SEED; first < FIRST_SEED + SEEDS; first += AT_ONCE) {
       const expressions = randomExpressions(first, AT_ONCE);
       const results = await askRedis(expressions);

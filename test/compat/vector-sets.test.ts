@@ -1,6 +1,6 @@
 /**
- * Sends random vector set requests to redis-server and to our command table. Every reply is compared: strings byte for byte, and
- * numbers within floating-point tolerance. COMPAT_SEEDS=n runs more seeds.
+ * Sends random vector set requests to redis-server and to Ferrite. Every reply is compared: strings byte for byte, and numbers
+ * within a floating-point tolerance. COMPAT_SEEDS=n runs more seeds.
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { scaled } from "../depth.ts";
@@ -15,7 +15,10 @@ const missing = missingRedis();
 const SEEDS = Number(process.env["COMPAT_SEEDS"] ?? scaled(100));
 const FIRST_SEED = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);
 const REQUESTS = 100;
-/** Sums of floats depend on the order of the additions, and the last of 17 digits depends on the printing algorithm. */
+/**
+ * Numbers cannot be compared exactly: a sum of floats depends on the order of the additions, and the last of 17 digits depends on
+ * the printing algorithm.
+ */
 const TOLERANCE = 2e-6;
 
 describe.skipIf(missing !== null)("redis-server 8 and Ferrite", () => {
@@ -52,7 +55,7 @@ describe.skipIf(missing !== null)("redis-server 8 and Ferrite", () => {
     },
   );
 
-  test("hold the same data after Ferrite restores a DUMP payload of Redis", async () => {
+  test("hold the same vectors and attributes after Ferrite restores Redis's DUMP of a vector set", async () => {
     const theirs = await redis.target.open(2);
     const ours = await new TableTarget().open(2);
     for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS / 5; seed++) {

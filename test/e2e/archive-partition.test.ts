@@ -1,4 +1,7 @@
-/** The node from which the log is archived is partitioned from its peers, but clients can still reach it (O15). */
+/**
+ * `ferrite backup --archive` continuously copies the Raft log from one node. Here that node is partitioned from its peers, while
+ * clients can still reach it (O15).
+ */
 import { spawn } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -8,7 +11,7 @@ import { PeerLinks } from "./harness/peer-links.ts";
 
 it.each([
   ["without a password", []],
-  ["with a password, which that node no longer accepts", ["--user", "backup"]],
+  ["with a password, which the partitioned node stops accepting", ["--user", "backup"]],
 ])(
   "[O15] backups and log archiving continue while their source node is partitioned, %s",
   async (_, login) => {
@@ -62,7 +65,7 @@ it.each([
       async () => (await cluster.call(source, "PING")) !== "PONG",
     );
     const backups = (): number => names().filter((name) => name.endsWith(".backup")).length;
-    // One backup may already be in progress.
+    // Wait for two more backups, because the first may have started before the node began to reject requests.
     const enough = backups() + 2;
     await until("backups are still taken", () => backups() >= enough);
   },

@@ -1,4 +1,4 @@
-/** The bundled program against SeaweedFS, a real S3-compatible server. */
+/** Runs the bundled `ferrite` executable against SeaweedFS, a real S3-compatible server. */
 import { spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { once } from "node:events";
@@ -26,7 +26,7 @@ interface BackupReport {
   readonly new_segment_files: number;
 }
 
-/** Returns the endpoint of a server that has the bucket `backups`, with Object Lock enabled. */
+/** Starts SeaweedFS, creates the bucket `backups` with Object Lock enabled, and returns the server's endpoint. */
 async function startSeaweed(): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), "ferrite-seaweed-"));
   const identities = [{ name: "test", credentials: [KEYS], actions: ["Admin"] }];
@@ -90,7 +90,7 @@ function commandsFor(cluster: TestCluster, endpoint: string) {
   return { ferrite, backup, backUp };
 }
 
-it.skipIf(maySkip)("stores, prunes and restores backups in SeaweedFS", async () => {
+it.skipIf(maySkip)("the CLI stores, prunes and restores backups in SeaweedFS", async () => {
   const endpoint = await startSeaweed();
   const cluster = await TestCluster.start({ nodes: 1 });
   onTestFinished(() => cluster.close());
@@ -103,7 +103,7 @@ it.skipIf(maySkip)("stores, prunes and restores backups in SeaweedFS", async () 
   }
   client.close();
   const large = await backUp();
-  // Large enough for a multipart upload of at least three parts.
+  // The backup must be large enough to need a multipart upload of at least three parts.
   expect(large.size_bytes).toBeGreaterThan(16 * MIB);
   expect(large.removed).toEqual([small.path.slice(LOCATION.length)]);
   expect((await ferrite(["backup", "verify", small.path])).errorOutput).toContain("NoSuchKey");
@@ -113,27 +113,32 @@ it.skipIf(maySkip)("stores, prunes and restores backups in SeaweedFS", async () 
   expect((await ferrite(backup, "wrong")).errorOutput).toContain("SignatureDoesNotMatch");
 });
 
-it.skipIf(maySkip)("stores each cold segment once in SeaweedFS, and restores it", async () => {
-  const endpoint = await startSeaweed();
-  const cluster = await startTiered({ "debug-spill-bytes": "256" }, { nodes: 1 });
-  onTestFinished(() => cluster.close());
-  const { ferrite, backUp } = commandsFor(cluster, endpoint);
-  const spillAndBackUp = async (keys: readonly number[]): Promise<BackupReport> => {
-    await fill(cluster, 0, keys);
-    await onDisk(cluster);
-    return backUp();
-  };
+it.skipIf(maySkip)(
+  "successive backups upload each segment file of on-disk values to SeaweedFS only once, and a restore brings those values back",
+  async () => {
+    const endpoint = await startSeaweed();
+    const cluster = await startTiered({ "debug-spill-bytes": "256" }, { nodes: 1 });
+    onTestFinished(() => cluster.close());
+    const { ferrite, backUp } = commandsFor(cluster, endpoint);
+    const spillAndBackUp = async (keys: readonly number[]): Promise<BackupReport> => {
+      await fill(cluster, 0, keys);
+      await onDisk(cluster);
+      return backUp();
+    };
 
-  const first = await spillAndBackUp(range(0, 200));
-  const second = await spillAndBackUp(range(200, 400));
-  expect(first.new_segment_files).toBeGreaterThan(0);
-  expect(first.new_segment_files + second.new_segment_files).toBe(second.segments);
-  expect(second.removed).toContain(first.path.slice(LOCATION.length));
+    const first = await spillAndBackUp(range(0, 200));
+    const second = await spillAndBackUp(range(200, 400));
+    expect(first.new_segment_files).toBeGreaterThan(0);
+    expect(first.new_segment_files + second.new_segment_files).toBe(second.segments);
+    expect(second.removed).toContain(first.path.slice(LOCATION.length));
 
-  await cluster.end(0, "SIGKILL");
-  rmSync(cluster.nodes[0].dataDir, { recursive: true });
-  expect(await ferrite(["restore", LOCATION, ...cluster.flags(0)])).toMatchObject({ exitCode: 0 });
-  cluster.spawn(0);
-  await cluster.ready(0);
-  await expectValues(cluster, 0, range(0, 400));
-});
+    await cluster.end(0, "SIGKILL");
+    rmSync(cluster.nodes[0].dataDir, { recursive: true });
+    expect(await ferrite(["restore", LOCATION, ...cluster.flags(0)])).toMatchObject({
+      exitCode: 0,
+    });
+    cluster.spawn(0);
+    await cluster.ready(0);
+    await expectValues(cluster, 0, range(0, 400));
+  },
+);

@@ -8,7 +8,7 @@ import { digest } from "./harness/digest.ts";
 import { runProgram } from "./harness/program.ts";
 import { eventually } from "./harness/eventually.ts";
 
-/** FERRITE_BACKUP_KEYS=1000000 turns the test into a measurement. */
+/** The number of keys to back up. Set FERRITE_BACKUP_KEYS=1000000 to use the test as a benchmark. */
 const KEYS = Number(process.env["FERRITE_BACKUP_KEYS"] ?? 20_000);
 const TIMEOUT_MS = 300_000 + KEYS;
 const WRITERS = 24;
@@ -49,7 +49,10 @@ function to(node: number): readonly string[] {
   return ["--port", String(cluster.nodes[node].port)];
 }
 
-/** Until `stop`, writes two keys in a loop: the second only after the first is acknowledged. */
+/**
+ * Writes two keys in a loop until `stop` is called. The second is written only after the first is acknowledged, so in a consistent
+ * backup the second is never ahead.
+ */
 async function writePairs(writer: number): Promise<{ stop(): Promise<number> }> {
   const client = await cluster.client(writer % cluster.nodes.length);
   const state = { isWanted: true };
@@ -154,7 +157,7 @@ it(
     report(
       `${KEYS} keys in ${taken.size_bytes} bytes, ${Math.round(writes / seconds)} writes/s beside it`,
     );
-    // A follower serves the backup. This is checked only if the leader did not change.
+    // The leader must have delegated the backup to a follower. This can be checked only if the leader did not change meanwhile.
     if (held.startsWith("leader ") && (await roleAndTerm()) === held) {
       expect(taken.node).not.toBe(cluster.nodes[leader].name);
     }
@@ -195,7 +198,7 @@ it(
 );
 
 it(
-  "[O09] recovers from one survivor after quorum loss, and refuses a member of the old cluster",
+  "[O09] a cluster is recovered from one surviving node after quorum loss, and then refuses a member of the old cluster",
   async () => {
     const old = String((await cluster.status(0)).get("cluster_id"));
     const held = await digest(cluster, 0);
@@ -211,7 +214,7 @@ it(
     await cluster.ready(0);
     expect(await digest(cluster, 0)).toEqual(held);
 
-    // This node still has its old data, including the address of node1.
+    // This node still has the old cluster's data, including node1's address, so it tries to connect to the recovered node.
     cluster.spawn(2);
     await until("the old member is refused", () => cluster.log(2).includes(`of ${old}`));
     expect(await cluster.call(0, "SET", "after", "1")).toBe("OK");
@@ -220,7 +223,8 @@ it(
     await wipeAndJoin(0, 2);
     expect(await cluster.call(2, "GET", "after")).toBe("1");
 
-    // After node1 restarts, it still recognizes the node that joined later, although that node is not a founding member.
+    // After a restart, node1 must still accept node3, which joined after the recovery, and must reject only node2, which has not
+    // rejoined.
     await cluster.end(0, "SIGKILL");
     const logged = cluster.log(0).length;
     cluster.spawn(0);
@@ -237,19 +241,19 @@ it(
 );
 
 it(
-  "recovery finds a command that never finishes, and keeps all writes before it",
+  "`ferrite recover` finds a command that never finishes, and keeps all writes that precede it",
   async () => {
     // Uses the leader, because a follower may never learn that the endless command was committed.
     const leader = await cluster.leader();
     const old = String((await cluster.status(leader)).get("cluster_id"));
-    // The default work limit would refuse the command.
+    // Raise the limit on a command's work, which by default would refuse the BITOP below.
     expect(await cluster.call(leader, "CONFIG", "SET", "busy-reply-threshold", "3600000")).toBe(
       "OK",
     );
     await cluster.call(leader, "SETRANGE", "long", "10000000", "x");
     const held = await digest(cluster, leader);
     const client = await cluster.client(leader);
-    // The command would read a terabyte.
+    // This BITOP would read a terabyte (100,000 times 10 MB), so in practice it never finishes.
     const words = ["BITOP", "OR", "never", ...Array.from({ length: 100_000 }, () => "long")];
     const replies = Promise.allSettled([client.call(...words), client.call("SET", "behind", "1")]);
     await until("the node is stuck", async () => {

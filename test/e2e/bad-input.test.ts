@@ -1,4 +1,4 @@
-/** Misbehaving clients against a real node: each is treated as Redis would treat it, and the node keeps serving. */
+/** Runs misbehaving clients against a real node. The node must treat each client as Redis would, and keep serving. */
 import { readFileSync } from "node:fs";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { TestCluster, report, until } from "./harness/cluster.ts";
@@ -7,7 +7,7 @@ import { RespError, encodeCommand } from "./harness/resp-client.ts";
 import { eventually } from "./harness/eventually.ts";
 
 const MEBIBYTE = 1024 ** 2;
-/** The most that a misbehaving client may add to the memory that the node used at startup. */
+/** The maximum growth of the node's resident memory, relative to startup, that a misbehaving client may cause. */
 const RSS_GROWTH_BYTES_MAX = 200 * MEBIBYTE;
 const OUTPUT_LIMIT_BYTES = 4 * MEBIBYTE;
 
@@ -62,7 +62,7 @@ async function raw(): Promise<RawClient> {
   return client;
 }
 
-describe("malformed requests", () => {
+describe("when a request is malformed,", () => {
   it.each([
     [
       "a multibulk length that is not a number",
@@ -106,7 +106,7 @@ describe("malformed requests", () => {
     expect(client.received).toBe(`+PONG\r\n${error}\r\n`);
   });
 
-  it("replies to commands before a malformed request, and does not run those after it", async () => {
+  it("the node replies to the commands before it, and does not run the commands after it", async () => {
     const client = await raw();
     const before = encodeCommand(["SET", "before", "1"]);
     const behind = encodeCommand(["SET", "behind", "1"]);
@@ -116,7 +116,7 @@ describe("malformed requests", () => {
     expect(await cluster.call(0, "EXISTS", "before", "behind")).toBe(1);
   });
 
-  it("random bytes never crash the node", async () => {
+  it("random bytes get an error and never crash the node", async () => {
     let state = 42;
     for (let round = 0; round < 50; round++) {
       const bytes = Buffer.alloc(2000);
@@ -134,8 +134,8 @@ describe("malformed requests", () => {
   });
 });
 
-describe("requests that are too large", () => {
-  it("accepts a value of exactly proto-max-bulk-len, and rejects one byte more", async () => {
+describe("a node that receives very large requests", () => {
+  it("accepts a value of exactly proto-max-bulk-len bytes, and rejects a value that is one byte longer", async () => {
     const client = await cluster.client(0);
     expect(await client.call("SET", "large", "x".repeat(MEBIBYTE))).toBe("OK");
     expect(await client.call("STRLEN", "large")).toBe(MEBIBYTE);
@@ -155,7 +155,7 @@ describe("requests that are too large", () => {
     await cluster.says(0, "closing client that reached the query buffer limit");
   });
 
-  it("a command with the wrong number of arguments gets an error, and the connection stays open", async () => {
+  it("replies with an error to a command with too many arguments, and keeps the connection open", async () => {
     const client = await cluster.client(0);
     const wrong = await client.call("GET", "a", "b");
     expect(wrong).toEqual(new RespError("ERR wrong number of arguments for 'get' command"));
@@ -167,7 +167,7 @@ describe("requests that are too large", () => {
   });
 });
 
-describe("unusual clients", () => {
+describe("a node with unusual clients", () => {
   it("serves a client that sends one byte at a time", async () => {
     const client = await raw();
     const bytes = Buffer.concat([
@@ -195,7 +195,7 @@ describe("unusual clients", () => {
     expect(replies).toHaveLength(100_000);
   });
 
-  it("closes a client that never reads its replies at the output buffer limit, with bounded memory", async () => {
+  it("disconnects a client that never reads its replies once the output buffer limit is reached, so that memory stays bounded", async () => {
     await cluster.call(0, "SET", "reply", "x".repeat(100_000));
     const client = await raw();
     client.stopReading();
@@ -212,7 +212,7 @@ describe("unusual clients", () => {
     });
   });
 
-  it("closes a client that never reads the replies to its writes, and leaves the written value intact", async () => {
+  it("disconnects a client that never reads the replies to its writes, and leaves the written value intact", async () => {
     const before = cluster.log(0).split("closing client that does not read its replies").length;
     const client = await raw();
     client.stopReading();

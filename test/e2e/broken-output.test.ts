@@ -28,7 +28,7 @@ describe.skipIf(!existsSync(FULL_DISK))("With standard output on a full disk", (
   }
 
   it.each(["user passwd reader --generate", "audit search --json", "status"])(
-    "%s fails",
+    "`ferrite %s` exits with code 1 and reports the write error",
     (line) => {
       expect(ferrite(...line.split(" "))).toMatch(
         /^1 .*standard output cannot be written: ENOSPC/s,

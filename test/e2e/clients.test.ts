@@ -1,4 +1,4 @@
-/** Common Redis clients, against every node. */
+/** Runs common Redis clients and tools against each node of a cluster. */
 import { Redis as IoRedis } from "ioredis";
 import { createClient } from "redis";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -30,7 +30,7 @@ describe.each(NODES)("ioredis on node %i", (node) => {
   });
   const key = (name: string): string => `ioredis:${node}:${name}`;
 
-  it("writes and reads strings, counters and several keys at once", async () => {
+  it("writes and reads strings, counters and binary values, also with MSET and MGET", async () => {
     expect(await redis.set(key("a"), "1")).toBe("OK");
     expect(await redis.get(key("a"))).toBe("1");
     expect(await redis.set(key("a"), "2", "EX", 100, "NX")).toBeNull();
@@ -60,7 +60,7 @@ describe.each(NODES)("ioredis on node %i", (node) => {
     await expect.poll(() => redis.exists(key("brief"))).toBe(0);
   });
 
-  it("iterates over all keys of a pattern with its scan stream", async () => {
+  it("iterates over all keys that match a pattern with `scanStream`", async () => {
     const pipeline = redis.pipeline();
     for (let at = 0; at < SCANNED_KEYS; at++) pipeline.set(key(`scan:${at}`), String(at));
     const written = await pipeline.exec();
@@ -140,7 +140,7 @@ const skipTools = (REDIS_CLI === null || REDIS_BENCHMARK === null) && process.en
 if (skipTools)
   report("redis-cli and redis-benchmark are not installed (redis-tools): their tests are skipped");
 
-describe.skipIf(skipTools)("redis-tools", () => {
+describe.skipIf(skipTools)("the command-line tools of Redis:", () => {
   async function cli(node: number, ...words: string[]): Promise<string> {
     const { exitCode, output, errorOutput } = await runProgram(REDIS_CLI!, [
       "-p",

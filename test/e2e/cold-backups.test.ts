@@ -42,7 +42,10 @@ function to({ nodes }: TestCluster): string[] {
   return ["--port", String(nodes[0].port)];
 }
 
-/** Checks the file by importing it, because an import compares each key with the existing value. */
+/**
+ * Checks that the file holds exactly the target's keys and values, by importing it. The import compares each key with the existing
+ * value and must find them all unchanged.
+ */
 async function expectSameValues(file: string, target: TestCluster): Promise<void> {
   const imported = await report("import", file, ...to(target));
   expect(imported).toMatchObject({ written: 0, unchanged: KEYS, leftOut: [] });
@@ -88,7 +91,7 @@ it.skipIf(missingRedis() !== null)(
   },
 );
 
-it("a backup is complete even if a cold segment file of its source node was truncated", async () => {
+it("a backup is complete even if one of its source node's cold segments (files of values on disk) was truncated", async () => {
   const leader = await cluster.leader();
   const { dataDir, port } = cluster.nodes[(leader + 1) % 3];
   await cluster.caughtUp();
@@ -113,7 +116,7 @@ it("recovery from a single node's disk keeps every value after all three nodes w
   await expectSameValues("all.rdb", cluster);
 });
 
-it("repeated backups of a sharded cluster store each cold segment once, and every shard can be restored from them", async () => {
+it("repeated backups of a sharded cluster store each cold segment (file of values on disk) once, and every shard can be restored from them", async () => {
   const sharded = await ShardedCluster.start({ settings });
   const copy = new ShardedCluster({ settings }, sharded.certificateDirectory);
   onTestFinished(async () => {

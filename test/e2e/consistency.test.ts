@@ -13,7 +13,8 @@ const ROUNDS = 200;
 const PROPOSAL_TIMEOUT_MS = 1500;
 const ALONE = {
   "proposal-timeout-ms": String(PROPOSAL_TIMEOUT_MS),
-  // Keeps the node serving long enough for a test on a busy machine.
+  // A node without a quorum rejects all requests once its ACL state is this old. The limit is raised so that the tests have enough
+  // time on a busy machine.
   "acl-max-staleness-ms": "600000",
 };
 
@@ -55,7 +56,8 @@ describe("reads", () => {
     const writer = clients[await cluster.leader()];
     let renewed = 0;
     for (let round = 0; round < ROUNDS / 2; round++) {
-      // PERSIST is sent this long before the expiry. The margin grows until one PERSIST succeeds, which a busy machine may need.
+      // PERSIST is sent this many milliseconds before the key expires. On a busy machine that may be too late, so the margin grows
+      // until one PERSIST has succeeded.
       const leadMs = (round % 4) + (renewed === 0 ? round : 0);
       const endsAtMs = Date.now() + lifeMs + leadMs;
       await writer.call("SET", "lock", "owner", "PXAT", String(endsAtMs));
@@ -73,7 +75,7 @@ describe("reads", () => {
     for (const reader of readers) reader.close();
   });
 
-  it("see the connection's own writes at once on every node, also in one pipeline", async () => {
+  it("see the connection's own writes immediately, whichever node it uses, even within one pipeline", async () => {
     for (let round = 0; round < ROUNDS; round++) {
       const client = clients[round % 3];
       const value = String(round);
@@ -115,7 +117,7 @@ describe("reads", () => {
 });
 
 describe("WAIT", () => {
-  it.each(NODES)("counts both other nodes on node %i", async (node) => {
+  it.each(NODES)("sent to node %i counts the two other nodes as replicas", async (node) => {
     const client = clients[node];
     expect(await client.call("SET", "waited", "1")).toBe("OK");
     expect(await client.call("WAIT", "2", "60000")).toBe(2);
@@ -142,7 +144,7 @@ describe("WAIT", () => {
     expect(missed).toEqual([]);
   });
 
-  it("with a negative or huge count breaks no link between nodes", async () => {
+  it("with a negative or huge replica count sends no malformed message between nodes", async () => {
     const most = "9223372036854775807";
     for (const client of clients) {
       await client.call("SET", "waited", "3");
@@ -154,11 +156,12 @@ describe("WAIT", () => {
     for (const node of NODES) expect(cluster.log(node)).not.toContain("A frame is malformed");
   });
 
-  it("for more nodes than exist returns the actual count at its timeout", async () => {
+  it("for more replicas than exist returns the actual count when its timeout expires", async () => {
     const client = clients[0];
     await client.call("SET", "waited", "2");
     expect(await client.call("WAIT", "2", "60000")).toBe(2);
-    // Retries, because a follower asks the leader for the count, and reports only a quorum if the reply comes after the timeout.
+    // Retry: a follower gets the count from the leader, and if that reply misses the timeout, the follower reports only the minimum
+    // that a quorum guarantees.
     await eventually(async () => {
       const startedAtMs = performance.now();
       const count = await client.call("WAIT", "5", "200");
@@ -182,7 +185,7 @@ describe("a follower whose two peers were killed", () => {
   let client: RespClient;
   let other: RespClient;
   let others: number[];
-  /** The values of `SET alone` for which the reply said that the write was not applied. */
+  /** The values sent with `SET alone` that were refused with CLUSTERDOWN, which guarantees that they were not applied. */
   const refused = new Set<RespValue>();
 
   beforeAll(async () => {
@@ -226,7 +229,7 @@ describe("a follower whose two peers were killed", () => {
     });
   });
 
-  it("still serves session and local reads", async () => {
+  it("still serves reads at the session and local consistency levels", async () => {
     expect(await client.call("GET", "kept")).toBe("value");
     await client.call("FERRITE.CONSISTENCY", "local");
     expect(await client.call("GET", "kept")).toBe("value");
@@ -239,10 +242,13 @@ describe("a follower whose two peers were killed", () => {
     });
   });
 
-  it.each(["lease", "linearizable", "session"])("fails the first %s read", async (level) => {
-    await client.call("FERRITE.CONSISTENCY", level);
-    expect(errorText(await client.call("GET", "kept"))).toMatch(/^CLUSTERDOWN /);
-  });
+  it.each(["lease", "linearizable", "session"])(
+    "fails the first read after a connection selects the consistency level %s",
+    async (level) => {
+      await client.call("FERRITE.CONSISTENCY", level);
+      expect(errorText(await client.call("GET", "kept"))).toMatch(/^CLUSTERDOWN /);
+    },
+  );
 
   it("serves again when a peer returns, and has not applied the refused writes", async () => {
     cluster.spawn(others[0]);
@@ -267,7 +273,7 @@ describe("a follower whose two peers were killed", () => {
 
 describe("a node that was killed and restarted", () => {
   it("never returns an older value than it returned before the restart (R21)", async () => {
-    // Restarts with the default settings.
+    // Restart all nodes, to drop the special settings of the previous tests.
     await cluster.endAll();
     for (const node of NODES) cluster.spawn(node);
     await Promise.all(NODES.map((node) => cluster.ready(node)));
@@ -283,7 +289,7 @@ describe("a node that was killed and restarted", () => {
     cluster.spawn(restarted);
     let loading = 0;
     let seen: RespValue = null;
-    // Reads from the moment the node accepts connections.
+    // Start reading as soon as the node accepts connections, to catch a stale reply while it is still catching up.
     await until("a read is answered", async () => {
       seen = await cluster.call(restarted, "GET", "shown").catch(() => null);
       if (seen instanceof RespError) {

@@ -1,4 +1,4 @@
-/** Tests the console's login sessions in a browser, and access through a proxy, with HTTPS and from a remote address. */
+/** Tests login sessions of the web console in a browser, including access through a proxy, over HTTPS and from a remote address. */
 import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
@@ -25,7 +25,7 @@ import { eventually } from "./harness/eventually.ts";
 const READY = "Ready to accept connections";
 const hasNamespaces = spawnSync("unshare", ["--net", "ip", "link"]).status === 0;
 
-describe.skipIf(mayBeSkipped)("Access to the console", () => {
+describe.skipIf(mayBeSkipped)("A web console session", () => {
   let cluster: TestCluster;
   let browser: Browser;
   let context: BrowserContext;
@@ -112,7 +112,7 @@ describe.skipIf(mayBeSkipped)("Access to the console", () => {
     expect(await tab.page.content()).not.toContain("secret");
   });
 
-  it("is audited without a failure record for a valid login, and with one for a wrong token", async () => {
+  it("leaves no failure record in the audit log after a valid login, whereas a wrong token leaves one", async () => {
     const sinceMs = Date.now();
     const tab = await openTab();
     await tab.logIn("other");
@@ -128,7 +128,7 @@ describe.skipIf(mayBeSkipped)("Access to the console", () => {
     await expect.poll(refusals).toMatchObject([{ reason: "no such token" }]);
   });
 
-  it("ends in all tabs on logout, and reports a failed logout", async () => {
+  it("ends in all tabs on logout, but stays active and shows an error if the logout request fails", async () => {
     const first = await showSecret("ops");
     const second = await openTab();
     await second.page.route("**/logout", (route) => route.abort(), { times: 1 });
@@ -141,7 +141,7 @@ describe.skipIf(mayBeSkipped)("Access to the console", () => {
 
   it("switches to the user who has since logged in from the same browser, and does not run the previous user's pending action", async () => {
     const tab = await showSecret("ops");
-    // Blocks the page's polling, so that it learns of the other login only when the user acts.
+    // Block the page's polling, so that the page learns of the other login only when the user acts.
     await tab.page.route(/session|api\//, (route) =>
       "console-identity" in route.request().headers() ? route.abort() : route.continue(),
     );
@@ -158,7 +158,7 @@ describe.skipIf(mayBeSkipped)("Access to the console", () => {
     expect(await call("exists payroll")).toBe(1);
   });
 
-  it("switches user when another tab runs AUTH, and that tab keeps its command history", async () => {
+  it("switches to the new user when another tab runs AUTH, and that tab keeps its command history", async () => {
     const first = await showSecret("ops");
     const second = await openTab();
     await second.run("PING");
@@ -168,9 +168,10 @@ describe.skipIf(mayBeSkipped)("Access to the console", () => {
     expect(await first.page.content()).not.toContain("secret");
   });
 
-  it("survives any number of logins by another user", async () => {
+  it("survives even if another user logs in more often than the session limit allows", async () => {
     const tab = await showSecret("ops");
-    // Leaves the page, because its polling would keep its session from becoming the least recently used one.
+    // Leave the page, because its polling would keep the session from becoming the least recently used one, the first candidate for
+    // eviction.
     await tab.page.goto("about:blank");
     const headers = { authorization: `Basic ${btoa(`guest:${PASSWORD}`)}` };
     for (let count = 0; count <= SESSION_LIMITS.sessionsMax; count++) {
@@ -213,7 +214,8 @@ describe.skipIf(mayBeSkipped)("Access to the console", () => {
     await tab.page.getByRole("figure", { name: "Keyspace memory" }).waitFor();
     await tab.page.getByRole("table", { name: "Members" }).waitFor();
     dropsNext = true;
-    // The browser repeats the request only if it has used the connection before.
+    // The proxy drops the reply. The browser then retries the request only if the connection was a reused one, so two results are
+    // possible.
     expect(await tab.run("INCR visits")).toMatch(/^\(integer\) 1$|may have run/);
     expect(await call("get visits")).toBe("1");
     await tab.click("Log out");
@@ -221,7 +223,7 @@ describe.skipIf(mayBeSkipped)("Access to the console", () => {
     expect(await context.cookies()).toEqual([]);
   });
 
-  it("works with HTTPS, where the cookie is Secure", async () => {
+  it("works over HTTPS, with a cookie that is Secure, HttpOnly and SameSite=Strict", async () => {
     const secure = await TestCluster.prepare({ nodes: 1 });
     onTestFinished(() => secure.close());
     const directory = join(secure.directory, "https");
@@ -242,11 +244,11 @@ describe.skipIf(mayBeSkipped)("Access to the console", () => {
     ]);
   });
 
-  it("links to no member whose HTTP port is on the loopback interface of another machine", async () => {
+  it("shows no link to a member whose HTTP port listens only on the loopback interface of another machine", async () => {
     const pair = await TestCluster.prepare({ nodes: 2, settings: { "gossip-port": "auto" } });
     onTestFinished(() => pair.close());
     pair.spawn(0, { requirepass: PASSWORD });
-    // Nothing connects to this name.
+    // This announced name makes node2 appear to be on another machine. Nothing ever connects to it.
     pair.spawn(1, { requirepass: PASSWORD, "client-announce": "elsewhere.invalid:6379" });
     const members = [];
     for (const [index, { httpPort }] of pair.nodes.entries()) {
@@ -266,7 +268,8 @@ describe.skipIf(mayBeSkipped)("Access to the console", () => {
     expect(await row.getByRole("link").count()).toBe(0);
   });
 
-  // The node and a second browser share a network namespace, whose address is reserved for documentation.
+  // To get a non-loopback address, the node and a second browser run in a private network namespace, with an IP address from the
+  // range reserved for documentation.
   it.runIf(hasNamespaces)(
     "works from a remote address, with a warning about the missing encryption",
     async () => {

@@ -1,10 +1,10 @@
-/** Tests how the console shows other members and failures. */
+/** Tests how the web console shows other cluster members and their failures. */
 import type { Browser } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { ConsoleUser, launchBrowser, mayBeSkipped, PASSWORD } from "./harness/browser.ts";
 import { TestCluster } from "./harness/cluster.ts";
 
-describe.skipIf(mayBeSkipped)("The console of three nodes", () => {
+describe.skipIf(mayBeSkipped)("The web console of a three-node cluster", () => {
   let cluster: TestCluster;
   let browser: Browser;
   let user: ConsoleUser;
@@ -49,7 +49,7 @@ describe.skipIf(mayBeSkipped)("The console of three nodes", () => {
       await user.page.getByRole("row", { name }).waitFor();
   });
 
-  it("runs a command on another node, in the prompt's database", async () => {
+  it("runs a command on another node, in the database that was selected at the prompt", async () => {
     await open("Overview");
     await user.run("SELECT 2");
     await user.page.getByLabel("Node", { exact: true }).selectOption("On node2");

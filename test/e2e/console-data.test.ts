@@ -1,4 +1,4 @@
-/** The console's views of the data, in a browser, on one real node. */
+/** Tests the web console's key browser, memory, hot key and slow log views in a browser, against one real node. */
 import type { Browser } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { ConsoleUser, launchBrowser, mayBeSkipped, PASSWORD } from "./harness/browser.ts";
@@ -8,7 +8,7 @@ import type { RespClient } from "./harness/resp-client.ts";
 
 const MARKUP = "<img src=x onerror=alert(1)>";
 
-describe.skipIf(mayBeSkipped)("The console's data views", () => {
+describe.skipIf(mayBeSkipped)("The web console's data views", () => {
   let cluster: TestCluster;
   let browser: Browser;
   let client: RespClient;
@@ -37,7 +37,7 @@ describe.skipIf(mayBeSkipped)("The console's data views", () => {
     expect(user.problems).toEqual([]);
   });
 
-  it("show markup, control characters and binary data as text, and save binary data intact", async () => {
+  it("show HTML markup, control characters and binary data as plain text, and save edited binary data intact", async () => {
     await client.call("set", MARKUP, MARKUP);
     await client.call("hset", "a\u202eb\n", MARKUP, MARKUP);
     const key = Buffer.from("bin\xff", "latin1");
@@ -63,7 +63,7 @@ describe.skipIf(mayBeSkipped)("The console's data views", () => {
     expect(await client.call("exists", "a\u202eb\n")).toBe(1);
   });
 
-  it("show keys of every data type", async () => {
+  it("show keys of every data type, without edit buttons for a read-only user", async () => {
     const types = [
       ['set k {"a":[1]}', /"a": \[\s+1\s+\]/],
       ["hset k field worth", "worth"],
@@ -125,7 +125,7 @@ describe.skipIf(mayBeSkipped)("The console's data views", () => {
     expect(await user.page.getByLabel("Key or pattern").inputValue()).toBe("user:*");
   });
 
-  it("edit elements and documents, and keep expiry times", async () => {
+  it("edit collection elements and JSON documents without removing their expiry times", async () => {
     await call("hsetex h ex 1000 fields 1 name old");
     await call("rpush l same other same");
     await call("zadd z 1 member");
@@ -162,7 +162,7 @@ describe.skipIf(mayBeSkipped)("The console's data views", () => {
     expect(await call("ttl j")).toBeGreaterThan(900);
   });
 
-  it("do not overwrite a concurrent change, and keep the user's input", async () => {
+  it("refuse to overwrite a concurrent change, and keep the user's input in the dialog", async () => {
     await open("ops");
     const cases = [
       ["set k old", "set k theirs", "get k"],
@@ -237,7 +237,7 @@ describe.skipIf(mayBeSkipped)("The console's data views", () => {
     expect(await call("ttl k")).toBeGreaterThan(8000);
   });
 
-  it("detect a same-length change to an element that is not on screen, and ignore changes to other keys", async () => {
+  it("refuse to delete or expire a key after a same-length change to an element that is not on screen, but ignore changes to other keys", async () => {
     await call(`rpush k ${"old ".repeat(150).trim()}`);
     await open("ops");
     for (const [button, label, value] of [
@@ -255,7 +255,8 @@ describe.skipIf(mayBeSkipped)("The console's data views", () => {
     }
     await user.show("k", "old");
     await user.click("Delete key");
-    // These writes to other keys would fill the server's table of change stamps, which is used to detect modified keys.
+    // The server detects modified keys with a bounded table of recent changes. These writes to other keys would overflow that
+    // table, which must not make `k` look modified.
     for (let round = 0; round < 10; round++) {
       const pairs = Array.from({ length: 10_000 }, (_, at) => [`other:${round}:${at}`, "x"]);
       await client.call("mset", ...pairs.flat());
@@ -264,7 +265,7 @@ describe.skipIf(mayBeSkipped)("The console's data views", () => {
     expect(await call("exists k")).toBe(0);
   });
 
-  it("keep the exact expiry time if it is saved unedited, and do not add an element to a key that has expired", async () => {
+  it("keep the exact expiry time if the expiry dialog is saved without an edit, and do not add an element to a key that has expired", async () => {
     await call("rpush k old");
     await call("expire k 1000");
     const expiry = await call("pexpiretime k");
@@ -282,7 +283,7 @@ describe.skipIf(mayBeSkipped)("The console's data views", () => {
     expect(await call("exists k")).toBe(0);
   });
 
-  it("say that a write may have happened after a lost reply, and do not offer to repeat it", async () => {
+  it("say that a write may have been saved if its reply is lost, and do not offer to repeat it", async () => {
     await call("rpush k old");
     await open("ops");
     await user.show("k", "old");
@@ -340,7 +341,7 @@ describe.skipIf(mayBeSkipped)("The console's data views", () => {
     await user.page.getByRole("row", { name: /unexplained 5\d%/ }).waitFor();
   });
 
-  it("give a restricted user only the permitted values, and clear messages", async () => {
+  it("show a restricted user only the permitted values, and a NOPERM message for everything else", async () => {
     await call("mset shop:1 tea payroll secret");
     await call("acl log reset");
     await open("shop");

@@ -1,4 +1,4 @@
-/** The console in a real browser, with real nodes behind it. */
+/** Tests the web console in a real browser, against real nodes. */
 import type { Browser, BrowserContext, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { ConsoleUser, launchBrowser, mayBeSkipped, PASSWORD } from "./harness/browser.ts";
@@ -6,10 +6,10 @@ import { TestCluster } from "./harness/cluster.ts";
 import { eventually } from "./harness/eventually.ts";
 
 const TOKEN = "a-token-of-the-browser-test";
-/** Has no spaces, because it also serves as a client name. */
+/** HTML that would run a script if the console rendered it. It has no spaces, because it also serves as a client name. */
 const MARKUP = "<img/src=x/onerror=alert(1)>";
 
-describe.skipIf(mayBeSkipped)("In a browser", () => {
+describe.skipIf(mayBeSkipped)("In the web console,", () => {
   let cluster: TestCluster;
   let browser: Browser;
   let context: BrowserContext;

@@ -1,6 +1,7 @@
 /**
- * Checks that a node detaches no ArrayBuffer ("No memory is moved" in packages/node/DESIGN.md). Doing so would invalidate a V8
- * protector cell, an assumption of optimized code, so the test traces those invalidations.
+ * Checks that a node never detaches an ArrayBuffer (see "No memory is moved" in packages/node/DESIGN.md). V8's optimized code
+ * assumes that none has been detached, and tracks such assumptions in flags called protector cells. The test traces the
+ * invalidation of those flags.
  */
 import { expect, it } from "vitest";
 import { TestCluster } from "./harness/cluster.ts";
@@ -8,7 +9,10 @@ import { TestCluster } from "./harness/cluster.ts";
 const TRACE =
   "import{setFlagsFromString}from'node:v8';setFlagsFromString('--trace-protector-invalidation');";
 const MOVE = "new(ArrayBuffer)(8).transfer()";
-/** One protector cell is excluded, because Node.js 24 itself invalidates it with the first Buffer that native code creates. */
+/**
+ * Matches V8's trace of an invalidation. TypedArrayLengthLookupChain is excluded, because Node.js 24 itself invalidates it when
+ * native code creates the first Buffer.
+ */
 const INVALIDATION = /Invalidating protector cell (?!TypedArrayLengthLookupChain)\w+/g;
 const LARGE_VALUE_BYTES = 3_000_000;
 
@@ -29,7 +33,10 @@ async function invalidations(preload: string): Promise<readonly string[]> {
   }
 }
 
-/** Fills and queries the semantic cache, with enough embeddings that their compact form exceeds one WebAssembly page. */
+/**
+ * Fills and queries the semantic cache. It inserts enough embeddings that their compact form exceeds one page of WebAssembly
+ * memory.
+ */
 async function useSemanticCache(address: string): Promise<void> {
   const post = async (path: string, number: number, fields: object): Promise<unknown> => {
     const embedding = Array.from({ length: 4096 }, (_, dimension) =>
@@ -49,7 +56,7 @@ it("password hashing, large values and the semantic cache invalidate no V8 prote
   expect(await invalidations(TRACE)).toEqual([]);
 });
 
-it("self-check: detaching an ArrayBuffer is detected", async () => {
+it("a deliberately detached ArrayBuffer shows up in the trace (negative control)", async () => {
   expect(await invalidations(TRACE + MOVE)).toContain(
     "Invalidating protector cell ArrayBufferDetaching",
   );

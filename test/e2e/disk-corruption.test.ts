@@ -13,7 +13,7 @@ const WRITES = 300;
 /** The size of a log record's header. */
 const recordHeaderBytes = 64;
 const SETTINGS = { "log-segment-bytes": "1mb" };
-/** Makes the node take a snapshot long before the last write. */
+/** These settings make a node take a snapshot long before the test's last write. */
 const WITH_SNAPSHOTS = { ...SETTINGS, "snapshot-log-bytes": "64kb" };
 
 const home = mkdtempSync(join(tmpdir(), "ferrite-damage-"));
@@ -104,7 +104,7 @@ function bodyOfARecord(path: string, offset: number): number {
   return header + recordHeaderBytes;
 }
 
-/** Flips a bit in the value of a write in the log. */
+/** Flips a bit in a node's Raft log, inside the value of the write with the given number. */
 function corruptLog(target: TestCluster, node: number, number: number): void {
   const directory = join(target.nodes[node].dataDir, "log");
   for (const name of readdirSync(directory).filter((each) => each.endsWith(".log"))) {
@@ -120,7 +120,7 @@ function corruptSnapshot(target: TestCluster, node: number): void {
   flip(join(directory, name), 2000);
 }
 
-/** Lists the node's files except the lock, which a process removes when it exits by itself. */
+/** Lists the node's files. The lock file is left out, because a node removes it when it exits without being killed. */
 function filesOf(target: TestCluster, node: number): string[] {
   const { dataDir } = target.nodes[node];
   const names = readdirSync(dataDir, { recursive: true, encoding: "utf8" });
@@ -140,7 +140,7 @@ async function repaired(target: TestCluster, node: number): Promise<void> {
   });
 }
 
-describe("one corrupt disk of three", () => {
+describe("when one of three disks is corrupt,", () => {
   it("an encrypted node restarts with a record that cannot be decrypted, and recovers all acknowledged writes (S40, R58)", async () => {
     const target = await start(3, ENCRYPTED);
     const leader = await target.leader();
@@ -259,7 +259,7 @@ describe("one corrupt disk of three", () => {
   );
 });
 
-describe("two of three disks, corrupt at different log positions,", () => {
+describe("two of three nodes whose logs are corrupt at different positions", () => {
   it.each([
     ["the old leader is intact", 0],
     ["a follower is intact", 1],
@@ -285,8 +285,8 @@ describe("two of three disks, corrupt at different log positions,", () => {
   });
 });
 
-describe("a corrupt disk in a single-node cluster", () => {
-  it("prevents the start, is reported with file and offset, and is left unchanged", async () => {
+describe("corruption on the disk of a single-node cluster", () => {
+  it("prevents the node from starting if it is in the log, is reported with file and offset, and causes no file to be created or removed", async () => {
     const target = await start(1);
     await write(target, 0, 1, WRITES);
     await target.end(0, "SIGKILL");
@@ -298,7 +298,7 @@ describe("a corrupt disk in a single-node cluster", () => {
     expect(filesOf(target, 0)).toEqual(before);
   });
 
-  it("loses nothing if only a snapshot is corrupt and the log is complete", async () => {
+  it("loses nothing if it affects only a snapshot and the log is complete", async () => {
     const target = await start(1, { ...SETTINGS, "snapshot-log-bytes": "64kb" });
     await write(target, 0, 1, WRITES);
     await snapshotTaken(target, 0);

@@ -44,8 +44,8 @@ function corruptInode(image: string, changedAtSeconds: number): void {
   closeSync(file);
 }
 
-describe.skipIf(!canMount)("a file on a bad block", () => {
-  it("is not treated as absent: if the repair marker file is unreadable, a repair counts as pending", () => {
+describe.skipIf(!canMount)("a file whose inode is corrupt", () => {
+  it("is not treated as absent: an unreadable repair marker file still means that a repair is pending", () => {
     const thin = mounted(16 * MEBIBYTE);
     const paths = pathsOn(thin);
     expect(openRepair(new NodeFileSystem(), paths)).toBeNull();
@@ -59,7 +59,7 @@ describe.skipIf(!canMount)("a file on a bad block", () => {
 });
 
 describe.skipIf(!canMount)("a disk that reports being full only at fsync", () => {
-  it("delays writes and loses none, because the data that the failed fsync dropped is rewritten", async () => {
+  it("delays log writes but loses none, because the log rewrites the data that the failed fsync dropped", async () => {
     const thin = mounted(16 * MEBIBYTE);
     const { log } = pathsOn(thin);
     const options = { ...log, segmentBytes: 4 * MEBIBYTE };

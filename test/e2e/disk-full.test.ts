@@ -1,4 +1,4 @@
-/** A full disk stops only writes, with a clear error. They resume when space is freed. */
+/** A full disk must stop only writes, with a clear error. Writes must resume when space is freed. */
 import { afterEach, describe, expect, it } from "vitest";
 import { TestCluster, report, until } from "./harness/cluster.ts";
 import { RespError, type RespClient, type RespValue } from "./harness/resp-client.ts";
@@ -12,13 +12,19 @@ const SETTINGS = {
   "snapshot-log-bytes": "100mb",
   "disk-stall-timeout-ms": "0",
 };
-/** The proposal timeout for a single node, whose writes time out while they wait for space. With three nodes, no write may time out. */
+/**
+ * Settings for the single-node tests, in which writes time out while they wait for disk space. The three-node tests keep the
+ * default timeout, because none of their writes may time out.
+ */
 const ALONE = { "proposal-timeout-ms": "2000" };
 const VALUE = "x".repeat(10_000);
-/** More data than the log preallocates, and less than the empty disk holds. */
+/** These writes total 4 MiB: more than the Raft log preallocates, but less than the empty disk holds. */
 const WRITES = (4 * MEBIBYTE) / VALUE.length;
 
-/** Shorter than the time after which a log worker is considered hung. */
+/**
+ * How quickly /livez must respond. This is shorter than the time after which the thread that writes the Raft log is considered
+ * hung.
+ */
 const ALIVE_WITHIN_MS = 5000;
 
 const canMount = SmallDisk.isPossible();
@@ -68,8 +74,8 @@ async function writeUntilRefused(
 }
 
 /**
- * Waits until writes fail with NOSPACE, then expects the same for the key "refused". Earlier writes may be applied or still wait
- * for space.
+ * Waits until writes fail with NOSPACE, then checks that a write to the key "refused" fails too. Only that key is certain to stay
+ * unwritten, because the earlier attempts may have been applied or may still be waiting for space.
  */
 async function expectWritesRefused(client: RespClient): Promise<void> {
   await until("writes are refused because of the disk", async () => {
@@ -89,7 +95,7 @@ describe.skipIf(!canMount)("a full disk", () => {
     const client = await cluster.client(0);
     await writeWithRetry(client, "first", "1");
     disk.fill();
-    // This value needs a new segment, for which there is no space.
+    // This value needs a new Raft log segment, for which the disk has no space.
     const other = await cluster.client(0);
     const waiting = other.call("SET", "large", "x".repeat(MEBIBYTE));
     const { written, error } = await writeUntilRefused(client, "w");
@@ -165,7 +171,8 @@ describe.skipIf(!canMount)("a full disk", () => {
   });
 
   it("on a follower does not stop the cluster, and the follower catches up when space is freed", async () => {
-    // Keeps the follower serving while it cannot append, long enough for a test on a busy machine.
+    // Raise the ACL staleness limit, so that the follower keeps serving clients for the whole test although it cannot append to its
+    // log.
     const { cluster, disk } = await start(3, { "acl-max-staleness-ms": "600000" });
     await letLead(cluster, 1);
     disk.fill();

@@ -1,4 +1,7 @@
-/** A real leader process whose disk stalls: heartbeats continue, but the log worker hangs (R50). */
+/**
+ * Tests a real leader process whose disk stalls. Its heartbeats continue, but its log worker, the thread that writes the Raft log,
+ * hangs (R50).
+ */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -9,7 +12,7 @@ import { HungDisk } from "./harness/hung-disk.ts";
 import { Load } from "./load/load.ts";
 
 const ELECTION_TIMEOUT_MS = 1000;
-/** These settings detect a disk stall after one election timeout, which is the default. */
+/** The value 0, which is Ferrite's default, makes a node detect a disk stall after one election timeout. */
 const STALLS = { "disk-stall-timeout-ms": "0" };
 const ROUNDS = 3;
 /** The number of acknowledged writes that each connection must see before, during and after the stall. */
@@ -23,11 +26,17 @@ interface LogLine {
   readonly term?: number;
 }
 
-/** The delay between two signals. The node ignores a repeat within half a second as a duplicate. */
+/**
+ * The delay before the second signal. It exceeds half a second, within which the node would ignore a repeated signal as a
+ * duplicate.
+ */
 const SECOND_SIGNAL_AFTER_MS = 600;
 
 let cluster: TestCluster;
-/** A single-node cluster whose shutdown takes 25 s. It begins before the other tests, and is checked after them. */
+/**
+ * A single-node cluster whose shutdown takes 25 s. To save time, the shutdown starts before the other tests and is checked in the
+ * last one.
+ */
 let alone: TestCluster;
 let singleNodeExit: Promise<number | null>;
 const flags = mkdtempSync(join(tmpdir(), "ferrite-hung-disk-"));
@@ -99,7 +108,7 @@ async function leaderAndTerm(): Promise<{ readonly leader: number; readonly term
   }
 }
 
-describe("a leader whose log worker hangs", () => {
+describe("a leader whose Raft log writes hang", () => {
   it("is replaced, and clients of the other nodes see no error (R50)", async () => {
     for (let round = 1; round <= ROUNDS; round++) {
       const { leader: old, term: oldTerm } = await leaderAndTerm();
@@ -165,7 +174,7 @@ describe("a leader whose log worker hangs", () => {
   });
 });
 
-describe("a node whose log worker hangs forever", () => {
+describe("a node whose Raft log writes hang forever", () => {
   it("exits on a second SIGTERM, with status 143", async () => {
     const leader = await cluster.leader();
     await hangInKernel(cluster, leader, cluster.nodes[leader].name);
@@ -186,7 +195,10 @@ describe("a node whose log worker hangs forever", () => {
   });
 });
 
-/** Returns the log line in which a node became leader in a term after `term`. On a busy machine, that may be before the stall. */
+/**
+ * Returns the log line in which a node became leader in a term after `term`. It searches the whole log, because on a busy machine
+ * the election may precede the stall.
+ */
 function leaderLine(index: number, term: number): LogLine | undefined {
   return logLines(index, 0).find(
     (line) => line.msg === "role changed" && line.role === "leader" && Number(line.term) > term,

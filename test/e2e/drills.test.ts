@@ -1,4 +1,4 @@
-/** Runs `ferrite drill` against a `ferrite dev` cluster, both through the CLI. */
+/** Runs `ferrite drill`, which injects a failure and checks how clients fare, against a cluster started by `ferrite dev`. */
 import { execFile, spawn } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -34,7 +34,10 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-/** Returns false if the process exits, which happens when one of its other ports is in use. */
+/**
+ * Starts `ferrite dev`. Returns false if it exits instead of becoming ready, which happens when a port derived from `basePort` is
+ * in use.
+ */
 async function startDev(basePort: number): Promise<boolean> {
   port = basePort;
   const words = ["dev", "--base-port", String(basePort), "--set", "log-segment-bytes=1mb"];
@@ -70,7 +73,7 @@ async function drill(name: string): Promise<Report> {
   return JSON.parse(printed) as Report;
 }
 
-it("protects every node with FERRITE_AUTH_TOKEN, which is written to no configuration file", async () => {
+it("`ferrite dev` protects every node with FERRITE_AUTH_TOKEN, and writes the token to no configuration file", async () => {
   for (const name of ["node1", "node2", "node3"]) {
     const config = readFileSync(join(folder, ".ferrite", `${name}.conf`), "utf8");
     expect(config).not.toContain(TOKEN);
@@ -80,7 +83,7 @@ it("protects every node with FERRITE_AUTH_TOKEN, which is written to no configur
   }
 });
 
-it("runs with the command line that `ferrite doctor` suggests, which includes the login options given to the doctor", async () => {
+it("the drill command that `ferrite doctor` suggests includes the doctor's login options, and passes when it is run", async () => {
   const run = (words: string): Promise<string> =>
     new Promise((resolve) => {
       const all = [FERRITE, ...words.split(" "), "--json"];
@@ -97,7 +100,7 @@ it("runs with the command line that `ferrite doctor` suggests, which includes th
 });
 
 it.each(["partition", "wipe-node"])(
-  "the drill %s affects the clients of one node, only delays other clients, and loses no acknowledged write",
+  "the drill %s hits the clients of one node, causes no errors for other clients, and loses no acknowledged write",
   async (name) => {
     const report = await drill(name);
     expect(report).toMatchObject({ passed: true, lost: [] });
@@ -108,7 +111,7 @@ it.each(["partition", "wipe-node"])(
   },
 );
 
-it("fails without injecting a fault if writes are denied from the start", async () => {
+it("a drill fails without injecting a fault if writes are denied from the start", async () => {
   const client = await RespClient.connect(port);
   onTestFinished(async () => {
     await client.call("ACL", "SETUSER", "default", "+set");

@@ -1,4 +1,4 @@
-/** A rolling restart applies an edited configuration to the cluster once. */
+/** In a rolling restart with an edited configuration, the edit must be applied to the cluster only once, not again by each node. */
 import { expect, it, onTestFinished } from "vitest";
 import { TestCluster } from "./harness/cluster.ts";
 

@@ -41,7 +41,7 @@ async function information(node: number, name: string): Promise<number> {
   return Number(new RegExp(`^${name}:(\\d+)`, "m").exec(text)?.[1]);
 }
 
-it("applies a policy that is set through one node cluster-wide, and evicts the same keys on all nodes", async () => {
+it("an eviction policy set through one node applies cluster-wide, and all nodes evict the same keys", async () => {
   expect(await cluster.call(1, "CONFIG", "SET", "maxmemory-policy", "allkeys-lru")).toBe("OK");
   for (const node of [0, 1, 2]) {
     await until("the policy", async () => {

@@ -25,7 +25,10 @@ afterAll(async () => {
   await cluster.close();
 });
 
-/** Signals the leader while the other nodes are under load, restarts it, and checks the data on every node. */
+/**
+ * Sends `signal` to the leader while clients write through the other nodes. Then restarts that node and checks the data on every
+ * node.
+ */
 async function endLeader(name: string, signal: "SIGKILL" | "SIGTERM"): Promise<Round> {
   const leader = await cluster.leader();
   const others = cluster.nodes.map((node) => node.index).filter((index) => index !== leader);
@@ -58,7 +61,7 @@ function summary(rounds: readonly Round[]): string {
   return `longest pause of a client on another node: ${gaps} ms (${writes} writes)`;
 }
 
-describe("clients on the other nodes", () => {
+describe("clients of the followers", () => {
   it("see a pause but no error when the leader is killed, and no write is lost or duplicated (R01, R02, R04, R12)", async () => {
     const rounds: Round[] = [];
     for (let round = 0; round < KILLS; round++) {

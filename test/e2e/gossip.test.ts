@@ -1,4 +1,4 @@
-/** Gossip between three processes over libp2p, outside the Raft log. */
+/** Tests gossip between three node processes. Gossip runs over libp2p and does not use the Raft log. */
 import { FERRITE_VERSION } from "@ferrite/node/version";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { report, TestCluster, until } from "./harness/cluster.ts";
@@ -15,7 +15,7 @@ function fields(value: RespValue): Row {
   return new Map(pairs);
 }
 
-describe("gossip of three nodes", () => {
+describe("gossip between three nodes", () => {
   let cluster: TestCluster;
 
   async function gossip(index: number): Promise<Row> {
@@ -87,7 +87,7 @@ describe("gossip of three nodes", () => {
     });
   });
 
-  it("makes the others suspect a killed member, and clears the suspicion when it returns", async () => {
+  it("makes the other nodes suspect that a killed member has failed, and clears the suspicion when the member returns", async () => {
     const killedMs = Date.now();
     await cluster.end(2, "SIGKILL");
     const isSuspected = async (index: number): Promise<boolean> => {
@@ -110,7 +110,7 @@ describe("gossip of three nodes", () => {
     const [removed, left] = [0, 1, 2].filter((index) => index !== leader);
     await until("it has two neighbours", async () => (await gossip(left)).get("neighbours") === 2);
     let removedMs = 0;
-    // Retries, because the removal is refused while the remaining follower is stalled.
+    // Retry, because the removal is refused if the remaining follower happens to be stalled.
     await eventually(async () => {
       const words = ["FERRITE.MEMBER", "REMOVE", cluster.nodes[removed].name, "WAIT", "100000"];
       removedMs = Date.now();

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { COMMAND_THREW } from "../../packages/node/src/server/redis/dispatch/command-runner.ts";
 import { TestCluster } from "./harness/cluster.ts";
 
-it("self-check: the harness fails a test whose node has logged that a command threw", async () => {
+it("the test harness fails a test if a node has logged an exception from a command", async () => {
   const cluster = await TestCluster.start({ nodes: 1 });
   await cluster.endAll();
   appendFileSync(cluster.nodes[0].logFile, `${COMMAND_THREW}\n`);

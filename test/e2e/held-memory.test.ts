@@ -11,7 +11,10 @@ const MEBIBYTE = 1024 * 1024;
 const VALUE = "v".repeat(MEBIBYTE / 4);
 /** The values total 32 MiB. */
 const WRITES = 128;
-/** Allows for the log cache, and for link and snapshot buffers that are allocated later. */
+/**
+ * The permitted growth in memory. It covers the Raft log cache, and the buffers for peer connections and snapshots that are
+ * allocated after startup.
+ */
 const GROWTH_BYTES_MAX = 16 * MEBIBYTE;
 
 const folder = mkdtempSync(join(tmpdir(), "ferrite-held-"));
@@ -52,7 +55,7 @@ async function start(node: number): Promise<void> {
   await cluster.caughtUp();
 }
 
-it("a restarted node frees the memory of its replayed log, and of the keys that a received snapshot has replaced", async () => {
+it("a restarted node frees the memory of its replayed Raft log, and of the keys that a snapshot from the leader has replaced", async () => {
   const leader = await cluster.leader();
   const node = (leader + 1) % 3;
   const bytesMax = (await heldBytes(node)) + GROWTH_BYTES_MAX;

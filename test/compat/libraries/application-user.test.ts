@@ -1,4 +1,4 @@
-/** The user that the manual recommends for an application can run a job queue, and nothing dangerous. */
+/** Checks that the ACL user that the manual recommends for applications can run a job queue, but cannot run dangerous commands. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Queue, QueueEvents, Worker } from "bullmq";
@@ -28,7 +28,7 @@ beforeAll(async () => {
   admin.disconnect();
 });
 
-it("the manual recommends the same application user on every page", () => {
+it("the manual recommends the same ACL rules for the application user on all four pages that show them", () => {
   expect(new Set(PAGES.map(recommendedRules)).size).toBe(1);
 });
 

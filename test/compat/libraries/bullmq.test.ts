@@ -1,4 +1,4 @@
-/** BullMQ: a queue with workers at all nodes, while the leader is killed. */
+/** Runs a BullMQ queue with a worker connected to each node, and kills the leader while jobs are running. */
 import { FlowProducer, Queue, Worker, type ConnectionOptions, type Job } from "bullmq";
 import { afterAll, expect, test } from "vitest";
 import { eventually } from "./eventually.ts";
@@ -51,7 +51,7 @@ class Work {
   }
 }
 
-test("every job completes, and none runs on two workers at once", async () => {
+test("BullMQ completes every job across a failover, and runs no job on two workers at once", async () => {
   const work = new Work();
   const queue = keep(new Queue(QUEUE, { connection: at(0) }));
   const flows = keep(new FlowProducer({ connection: at(1) }));
@@ -118,7 +118,7 @@ test("every job completes, and none runs on two workers at once", async () => {
   });
   expect(counted()).toEqual(wanted);
   expect(work.twiceAtOnce).toEqual([]);
-  // A worker reports to the queue only after it has finished a job.
+  // Poll, because a worker updates the queue only after the job's handler has returned.
   await expect
     .poll(() => queue.getJobCounts("waiting", "active", "delayed", "failed", "prioritized"), {
       timeout: SETTLED_MS,

@@ -8,7 +8,7 @@ import { freePorts } from "../../e2e/harness/free-ports.ts";
 
 const host = "127.0.0.1";
 
-it("ioredis and node-redis learn the TLS ports from a follower, and fail over", async () => {
+it("ioredis and node-redis in cluster mode learn the TLS ports from a follower, and keep working after the leader is killed", async () => {
   const cluster = await TestCluster.prepare();
   onTestFinished(() => cluster.close());
   const ports = await freePorts(cluster.nodes.length);

@@ -21,7 +21,7 @@ function connect(node: number, options: Options = {}): Redis {
   return client;
 }
 
-test("runs transactions, and aborts one whose watched key has changed", async () => {
+test("ioredis runs transactions, and a transaction aborts if its watched key has changed", async () => {
   const redis = connect(0);
   const replies = await redis.multi().set("io:a", "1").incr("io:a").lpush("io:a", "x").exec();
   expect(replies?.slice(0, 2)).toEqual([
@@ -35,7 +35,7 @@ test("runs transactions, and aborts one whose watched key has changed", async ()
   expect(await redis.get("io:a")).toBe("taken");
 });
 
-test("delivers messages from every node to channel and pattern subscribers", async () => {
+test("ioredis subscribers to channels and patterns receive the messages published through every node", async () => {
   const received: string[] = [];
   const subscriber = connect(2);
   subscriber.on("message", (channel, text) => received.push(`${channel}: ${text}`));
@@ -55,7 +55,7 @@ test("delivers messages from every node to channel and pattern subscribers", asy
   expect(await publishers[0].publish("news", "nobody")).toBe(0);
 });
 
-test("serves the clients that block in BLPOP at every node", async () => {
+test("ioredis clients that block in BLPOP on different nodes are all served", async () => {
   const workers = [0, 1, 2].map((node) => connect(node));
   const taken = workers.map((worker) => worker.blpop("io:work", 30));
   const producer = connect(1);
@@ -67,11 +67,11 @@ test("serves the clients that block in BLPOP at every node", async () => {
   expect(await producer.rpush("io:work", "a", "b", "c")).toBe(3);
   const replies = await Promise.all(taken);
   expect(new Set(replies.map((reply) => reply?.[1]))).toEqual(new Set(["a", "b", "c"]));
-  // The replies came through other nodes, and this node may lag slightly behind them.
+  // Retry, because the pops went through other nodes, and the producer's node may not have applied them yet.
   await eventually("an empty list", async () => (await producer.llen("io:work")) === 0);
 });
 
-test("runs a custom script by its digest at every node", async () => {
+test("ioredis runs a custom script command on every node", async () => {
   const script = "return {KEYS[1], redis.call('INCRBY', KEYS[1], ARGV[1])}";
   for (const node of [0, 1, 2]) {
     const redis = connect(node, { scripts: { addTo: { lua: script, numberOfKeys: 1 } } });
@@ -82,7 +82,7 @@ test("runs a custom script by its digest at every node", async () => {
   }
 });
 
-test("works with auto-pipelining", async () => {
+test("ioredis works with auto-pipelining", async () => {
   const redis = connect(0, { enableAutoPipelining: true });
   const keys = Array.from({ length: 500 }, (_, at) => `io:auto:${at}`);
   await Promise.all(keys.map((key) => redis.set(key, key)));

@@ -13,7 +13,10 @@ const TURNS = 25;
  * lock.
  */
 const LOCKED_MS = 40_000;
-/** The TTL of a lock that is extended automatically. On a busy machine, an extension may be seconds late. */
+/**
+ * The TTL of a lock that is extended automatically. It is several seconds long, because an extension may be that late on a busy
+ * machine.
+ */
 const SHORT_MS = 4000;
 
 const clients: Redis[] = [];
@@ -22,7 +25,8 @@ afterAll(() => {
 });
 
 function connect(node: number): Redis {
-  // By default, ioredis gives up after a node has been down for ten seconds. A restart on a busy machine may take that long.
+  // Retry requests without limit. By default, ioredis gives up after ten seconds, and restarting a node on a busy machine may take
+  // that long.
   const client = new Redis({
     port: servers.port(node),
     host: "127.0.0.1",
@@ -41,8 +45,9 @@ async function count(client: Redis): Promise<void> {
 }
 
 /**
- * Releases the lock, and returns whether it was already gone. If the reply to a release is lost with its node, ioredis sends it again
- * and finds no lock. Redlock treats that as a failure, and would retry as often as it does for an acquisition.
+ * Releases the lock, and returns whether it was already gone. If a node is killed before it replies to a release, ioredis resends
+ * the request and finds no lock. Redlock would treat that as a failure and retry thousands of times, so its retries are turned off
+ * here.
  */
 async function release(locks: Redlock, lock: Lock, client: Redis): Promise<boolean> {
   let wasGone = false;
@@ -55,7 +60,7 @@ async function release(locks: Redlock, lock: Lock, client: Redis): Promise<boole
   return wasGone;
 }
 
-test("a lock excludes all other clients", async () => {
+test("a Redlock lock excludes all other clients, even while the leader is killed", async () => {
   const programs = Array.from({ length: PROGRAMS }, async (_, program) => {
     const client = connect(program);
     const locks = new Redlock([client], { retryCount: 20_000, retryDelay: 10, retryJitter: 10 });
@@ -66,19 +71,19 @@ test("a lock excludes all other clients", async () => {
       await count(client);
       if (await release(locks, lock, client)) foundGone++;
     }
-    // One leader is killed, so at most one reply is lost.
+    // The leader is killed only once, so each client loses at most one reply to a release.
     expect(foundGone).toBeLessThanOrEqual(1);
   });
   await Promise.all([...programs, servers.loseLeader()]);
   const reader = connect(1);
-  // A node that has just restarted may lag slightly.
+  // Retry, because a node that has just restarted may lag slightly.
   await eventually(
     "no increment is lost",
     async () => (await reader.get("turns")) === String(PROGRAMS * TURNS),
   );
 });
 
-test("a lock is extended during long work, and extending a lost lock fails", async () => {
+test("Redlock extends a lock automatically during long work, and fails to extend a lock that was deleted", async () => {
   const client = connect(2);
   const locks = new Redlock([client], { retryCount: 0, automaticExtensionThreshold: 3000 });
   const other = new Redlock([connect(0)], { retryCount: 0 });

@@ -19,7 +19,7 @@ async function connect(node: number): Promise<RedisClientType> {
   return client;
 }
 
-test("runs transactions, and aborts one whose watched key has changed", async () => {
+test("node-redis runs transactions, and a transaction aborts if its watched key has changed", async () => {
   const [one, other] = [await connect(0), await connect(1)];
   expect(await one.multi().set("nr:a", "1").incr("nr:a").get("nr:a").exec()).toEqual([
     "OK",
@@ -32,7 +32,7 @@ test("runs transactions, and aborts one whose watched key has changed", async ()
   expect(await one.get("nr:a")).toBe("taken");
 });
 
-test("delivers messages to channel, pattern and shard channel subscribers", async () => {
+test("node-redis receives messages for channel, pattern and shard channel subscriptions", async () => {
   const subscriber = await connect(2);
   const publisher = await connect(0);
   const received: string[] = [];
@@ -45,7 +45,7 @@ test("delivers messages to channel, pattern and shard channel subscribers", asyn
   expect(received).toEqual(["nr:news hello", "pattern hello", "shard part"]);
 });
 
-test("invalidates the client-side cache after a write through another node", async () => {
+test("node-redis's client-side cache is invalidated by a write through another node", async () => {
   const cache = new BasicClientSideCache({ maxEntries: 100 });
   const reader = createClient({
     RESP: 3,
@@ -67,7 +67,7 @@ test("invalidates the client-side cache after a write through another node", asy
   await eventually("the invalidation", async () => (await reader.get("nr:cached")) === "new");
 });
 
-test("serves a consumer that blocks in XREADGROUP", async () => {
+test("a node-redis consumer that blocks in XREADGROUP receives an entry added through another node", async () => {
   const [reader, writer] = [await connect(1), await connect(2)];
   await writer.xGroupCreate("nr:log", "group", "$", { MKSTREAM: true });
   const waiting = reader.xReadGroup("group", "me", { key: "nr:log", id: ">" }, { BLOCK: 20_000 });

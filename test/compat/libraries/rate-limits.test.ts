@@ -1,4 +1,4 @@
-/** rate-limiter-flexible: all nodes share one count of points. */
+/** Tests the rate-limiter-flexible library. Limiters that are connected to different nodes must share one quota. */
 import { Redis } from "ioredis";
 import { RateLimiterRedis, RateLimiterRes } from "rate-limiter-flexible";
 import { afterAll, expect, test } from "vitest";
@@ -24,7 +24,7 @@ function limiter(node: number, options: { blockDuration?: number } = {}): RateLi
   });
 }
 
-test("exactly as many requests pass as there are points, across all nodes", async () => {
+test("a rate limiter with 20 points lets exactly 20 requests pass, across all nodes", async () => {
   const limiters = [0, 1, 2].map((node) => limiter(node));
   const asked = Array.from({ length: POINTS * 3 }, (_, at) => limiters[at % 3].consume("user"));
   const results = await Promise.allSettled(asked);
@@ -36,7 +36,7 @@ test("exactly as many requests pass as there are points, across all nodes", asyn
     expect(reason).toBeInstanceOf(RateLimiterRes);
     expect((reason as RateLimiterRes).msBeforeNext).toBeGreaterThan(0);
   }
-  // A read may lag slightly behind the replies of other nodes.
+  // Retry, because this node may not yet have applied the writes that other nodes have acknowledged.
   await eventually(
     "all requests are counted",
     async () => (await limiters[1].get("user"))?.consumedPoints === POINTS * 3,
@@ -46,7 +46,7 @@ test("exactly as many requests pass as there are points, across all nodes", asyn
   expect(await limiters[0].delete("user")).toBe(true);
 });
 
-test("a user who exceeds the limit is blocked for a while", async () => {
+test("a user who exceeds the rate limit is blocked, and another node sees the block", async () => {
   const limits = limiter(0, { blockDuration: 200 });
   await expect(limits.consume("greedy", POINTS + 1)).rejects.toBeInstanceOf(RateLimiterRes);
   const other = limiter(1, { blockDuration: 200 });

@@ -1,4 +1,4 @@
-/** express-session with connect-redis: a session that starts at one node continues at another. */
+/** Tests express-session with connect-redis. A session that starts on one node must continue on another. */
 import { createServer, type RequestListener, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { RedisStore } from "connect-redis";
@@ -13,14 +13,17 @@ declare module "express-session" {
   }
 }
 
-/** One visitor reaches several web servers, and so several nodes. Each must see what the previous one wrote. */
+/**
+ * One visitor reaches several web servers, each connected to a different node. Each web server must see what the previous one
+ * wrote.
+ */
 const servers = useServers();
 const cleanups: (() => void)[] = [];
 afterAll(() => {
   for (const cleanup of cleanups) cleanup();
 });
 
-/** A web server that counts the visits of each session, at one node. */
+/** Starts a web server that counts the visits of each session and stores its sessions through the given node. */
 async function shop(node: number): Promise<{ url: string; store: RedisStore }> {
   const client = createClient({ socket: { port: servers.port(node), host: "127.0.0.1" } });
   await client.connect();
@@ -54,7 +57,7 @@ async function shop(node: number): Promise<{ url: string; store: RedisStore }> {
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, store };
 }
 
-test("visits are counted across all servers, and a destroyed session is gone on all of them", async () => {
+test("a session's visits are counted across all web servers, and a session destroyed on one server is gone on the others", async () => {
   const shops = await Promise.all([0, 1, 2].map((node) => shop(node)));
   const first = await fetch(shops[0].url);
   const cookie = first.headers.get("set-cookie")?.split(";")[0] ?? "";

@@ -1,4 +1,4 @@
-/** @socket.io/redis-adapter: rooms that span three web servers, each connected to a different node. */
+/** Tests @socket.io/redis-adapter with Socket.IO rooms that span three web servers, each connected to a different node. */
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { createAdapter } from "@socket.io/redis-adapter";
@@ -24,13 +24,13 @@ async function chat(
   const [publisher, subscriber] = [connect(), connect()];
   // Ignore the error events that both Redis clients emit when the leader is killed.
   for (const client of [publisher, subscriber]) client.on("error", () => undefined);
-  // The adapter does not wait until it has unsubscribed. The reply to QUIT comes after that.
+  // Close with QUIT, which waits for earlier replies, because the adapter does not wait for its own unsubscribe requests.
   cleanups.push(
     () => publisher.quit(),
     () => subscriber.quit(),
   );
   const http = createServer();
-  // Websockets would need a package that the test runner resolves wrongly.
+  // Use HTTP polling, because the WebSocket transport needs a package that the test runner resolves incorrectly.
   const server = new Server(http, {
     adapter: createAdapter(publisher, subscriber, { key, requestsTimeout: 100_000 }),
     transports: ["polling"],
@@ -54,11 +54,11 @@ async function guest(url: string, room: string, received: string[]): Promise<Soc
   return socket;
 }
 
-test("messages to a room reach its members at all servers, in order", async () => {
+test("messages to a Socket.IO room reach its members on all web servers, in order", async () => {
   const chats = await Promise.all(
     [0, 1, 2].map((node) => chat(() => new Redis(address(node)), "standalone")),
   );
-  // Subscriptions are made in the background.
+  // Wait, because the adapters subscribe in the background.
   await eventually("all servers see each other", async () => {
     const counts = await Promise.all(
       chats.map(({ server }) => server.of("/").adapter.serverCount()),
@@ -84,7 +84,7 @@ test("messages to a room reach its members at all servers, in order", async () =
   });
 });
 
-test("with ioredis's Cluster, every server is counted once, also after the leader is killed", async () => {
+test("the Socket.IO adapter with ioredis in cluster mode counts each web server once, before and after the leader is killed", async () => {
   const nodes = [0, 1, 2].map(address);
   const chats = await Promise.all(nodes.map(() => chat(() => new Cluster(nodes), "cluster")));
   const received: string[][] = [[], [], []];

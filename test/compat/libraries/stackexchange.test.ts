@@ -1,6 +1,6 @@
 /**
- * The handshake of StackExchange.Redis with default options, as `HandshakeAsync` and `AutoConfigureAsync` of its
- * `ServerEndPoint` send it, and the conclusions that its `ResultProcessor` draws. The library itself does not run here.
+ * Replays the handshake that StackExchange.Redis sends with default options (`HandshakeAsync` and `AutoConfigureAsync` in
+ * `ServerEndPoint`), and interprets the replies as its `ResultProcessor` does. The library itself does not run here.
  */
 import { expect, it, onTestFinished } from "vitest";
 import { TestCluster } from "../../e2e/harness/cluster.ts";
@@ -24,7 +24,10 @@ const HANDSHAKE = [
   "ECHO tracer",
 ];
 
-/** The library sends no writes to a replica, and neither databases nor keys of several slots to a cluster. */
+/**
+ * Sends the handshake and returns what the library would conclude about the server. This matters because the library sends no
+ * writes to a replica, and refuses SELECT and cross-slot commands for a cluster.
+ */
 async function autoConfigure(client: RespClient, user: string): Promise<Record<string, unknown>> {
   const requests = [`AUTH ${user} secret`, "HELLO 2", ...HANDSHAKE];
   const replies = await Promise.all(client.pipeline(requests.map((text) => text.split(" "))));
@@ -39,7 +42,7 @@ async function autoConfigure(client: RespClient, user: string): Promise<Record<s
   };
 }
 
-it("the handshake identifies a follower as a standalone primary, even for a user without @dangerous and after the leader is killed", async () => {
+it("StackExchange.Redis's handshake identifies a follower as a standalone primary, even for a user without @dangerous and after the leader is killed", async () => {
   const cluster = await TestCluster.start();
   onTestFinished(() => cluster.close());
   for (const [user, rules] of Object.entries(USERS)) {

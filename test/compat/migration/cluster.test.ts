@@ -19,14 +19,14 @@ import {
   type Server,
 } from "./sources.ts";
 
-/** FERRITE_MIGRATION_KEYS=1000000 turns the test into a measurement. */
+/** The number of keys to migrate. Set FERRITE_MIGRATION_KEYS=1000000 to use the test as a benchmark. */
 const KEYS = Number(process.env["FERRITE_MIGRATION_KEYS"] ?? 20_000);
 const TIMEOUT_MS = 400_000 + 2 * KEYS;
 const FILL_BATCH = 10_000;
 const WRITES_AT_ONCE = 100;
 const WRITE_INTERVAL_MS = 100;
 
-/** Half of the keys are strings. The type depends only on the key's number. */
+/** Returns a write command for key number `at`. The data type depends only on that number, and half of the keys are strings. */
 function writeOf(at: number, value: string): Request {
   const key = `key:${at}`;
   const collections = [
@@ -46,87 +46,98 @@ async function sum(servers: readonly Server[], command: string): Promise<number>
 }
 
 describe.skipIf(missingRedis() !== null)("ferrite import from a Redis Cluster", () => {
-  test("migrates under writes and across a failover", { timeout: TIMEOUT_MS }, async () => {
-    const [source, target] = await Promise.all([RedisCluster.start(true), ShardedCluster.start()]);
-    onTestFinished(() => target.close());
-    for (let first = 0; first < KEYS; first += FILL_BATCH) {
-      const count = Math.min(FILL_BATCH, KEYS - first);
-      const writes = numbered(count, (at) => writeOf(first + at, `value:${first + at}`));
-      expect(await source.write(writes)).toBe(count);
-    }
-    const load = { isWanted: true, writes: 0 };
-    const random = new Prng(84);
-    const writing = (async (): Promise<void> => {
-      while (load.isWanted) {
-        const writes = numbered(WRITES_AT_ONCE, (at) => {
-          const key = random.below(Math.floor(KEYS * 1.1));
-          return at % 20 === 0 ? ["DEL", `key:${key}`] : writeOf(key, `new:${load.writes}`);
-        });
-        // Requests fail while a primary is down, and when the test removes the servers.
-        load.writes += await source.write(writes).catch(() => 0);
-        await pause(WRITE_INTERVAL_MS);
+  test(
+    "migrates all data while clients keep writing and a source primary fails over",
+    { timeout: TIMEOUT_MS },
+    async () => {
+      const [source, target] = await Promise.all([
+        RedisCluster.start(true),
+        ShardedCluster.start(),
+      ]);
+      onTestFinished(() => target.close());
+      for (let first = 0; first < KEYS; first += FILL_BATCH) {
+        const count = Math.min(FILL_BATCH, KEYS - first);
+        const writes = numbered(count, (at) => writeOf(first + at, `value:${first + at}`));
+        expect(await source.write(writes)).toBe(count);
       }
-    })();
-    onTestFinished(() => void (load.isWanted = false));
+      const load = { isWanted: true, writes: 0 };
+      const random = new Prng(84);
+      const writing = (async (): Promise<void> => {
+        while (load.isWanted) {
+          const writes = numbered(WRITES_AT_ONCE, (at) => {
+            const key = random.below(Math.floor(KEYS * 1.1));
+            return at % 20 === 0 ? ["DEL", `key:${key}`] : writeOf(key, `new:${load.writes}`);
+          });
+          // Ignore failed writes, which are expected while a primary is down and when the test shuts the servers down.
+          load.writes += await source.write(writes).catch(() => 0);
+          await pause(WRITE_INTERVAL_MS);
+        }
+      })();
+      onTestFinished(() => void (load.isWanted = false));
 
-    const signal = join(temporaryFolder(), "switch-now");
-    const sides = ["--from", source.servers[4].url, "--port", String(target.nodes[0].port)];
-    const words = ["import", ...sides, "--cutover-when", signal, "--pause-timeout", "900000"];
-    const startMs = performance.now();
-    const seconds = (): string => ((performance.now() - startMs) / 1000).toFixed(0);
-    const child = spawn(process.execPath, [FERRITE, ...words, "--json"]);
-    onTestFinished(() => void child.kill("SIGKILL"));
-    const seen = { output: "", errors: "" };
-    child.stdout.on("data", (bytes: Buffer) => (seen.output += bytes.toString()));
-    child.stderr.on("data", (bytes: Buffer) => (seen.errors += bytes.toString()));
-    const exited = new Promise((resolve) => child.once("close", resolve));
-    const whileRunning = (isDone: () => boolean | Promise<boolean>): Promise<boolean> =>
-      vi.waitUntil(() => child.exitCode !== null || isDone(), { timeout: TIMEOUT_MS });
+      const signal = join(temporaryFolder(), "switch-now");
+      const sides = ["--from", source.servers[4].url, "--port", String(target.nodes[0].port)];
+      const words = ["import", ...sides, "--cutover-when", signal, "--pause-timeout", "900000"];
+      const startMs = performance.now();
+      const seconds = (): string => ((performance.now() - startMs) / 1000).toFixed(0);
+      const child = spawn(process.execPath, [FERRITE, ...words, "--json"]);
+      onTestFinished(() => void child.kill("SIGKILL"));
+      const seen = { output: "", errors: "" };
+      child.stdout.on("data", (bytes: Buffer) => (seen.output += bytes.toString()));
+      child.stderr.on("data", (bytes: Buffer) => (seen.errors += bytes.toString()));
+      const exited = new Promise((resolve) => child.once("close", resolve));
+      const whileRunning = (isDone: () => boolean | Promise<boolean>): Promise<boolean> =>
+        vi.waitUntil(() => child.exitCode !== null || isDone(), { timeout: TIMEOUT_MS });
 
-    await whileRunning(async () => Number(await target.call("DBSIZE")) > KEYS / 6);
-    await source.servers[0].kill();
-    const killed = seconds();
-    await whileRunning(() => seen.errors.includes("all keys are copied"));
-    await whileRunning(() => seen.errors.includes(`primary 127.0.0.1:${source.servers[3].port}`));
-    const copied = seconds();
-    writeFileSync(signal, "");
-    await whileRunning(() => seen.output.endsWith("\n"));
-    load.isWanted = false;
-    for (const primary of source.servers.slice(1, 4))
-      await primary.call("CLIENT", "KILL", "TYPE", "normal");
-    await writing;
-    expect(await exited, seen.errors + seen.output).toBe(0);
-    const { cutover } = JSON.parse(seen.output) as { cutover: { pausedMs: number } };
-    expect(cutover).toMatchObject({ verified: true, comparison: { different: 0 } });
-    report(
-      `${KEYS} keys, ${load.writes} writes: primary killed at ${killed} s, copied at ${copied} s, ` +
-        `verified at ${seconds()} s, paused for ${cutover.pausedMs} ms\n${seen.errors}`,
-    );
+      await whileRunning(async () => Number(await target.call("DBSIZE")) > KEYS / 6);
+      await source.servers[0].kill();
+      const killed = seconds();
+      await whileRunning(() => seen.errors.includes("all keys are copied"));
+      await whileRunning(() => seen.errors.includes(`primary 127.0.0.1:${source.servers[3].port}`));
+      const copied = seconds();
+      writeFileSync(signal, "");
+      await whileRunning(() => seen.output.endsWith("\n"));
+      load.isWanted = false;
+      for (const primary of source.servers.slice(1, 4))
+        await primary.call("CLIENT", "KILL", "TYPE", "normal");
+      await writing;
+      expect(await exited, seen.errors + seen.output).toBe(0);
+      const { cutover } = JSON.parse(seen.output) as { cutover: { pausedMs: number } };
+      expect(cutover).toMatchObject({ verified: true, comparison: { different: 0 } });
+      report(
+        `${KEYS} keys, ${load.writes} writes: primary killed at ${killed} s, copied at ${copied} s, ` +
+          `verified at ${seconds()} s, paused for ${cutover.pausedMs} ms\n${seen.errors}`,
+      );
 
-    // The source is still paused. Check the result without the importer's comparison too.
-    const primaries = source.servers.slice(1, 4);
-    const size = await sum(primaries, "DBSIZE");
-    const sizes = await Promise.all(target.shards.map((shard) => shard.call(0, "DBSIZE")));
-    expect(sizes.reduce((total: number, each) => total + Number(each), 0)).toBe(size);
-    for (const primary of primaries) {
-      const [, keys] = (await primary.call("SCAN", "0", "COUNT", "200", "TYPE", "list")) as [
-        string,
-        string[],
-      ];
-      for (const key of keys) {
-        const range = ["LRANGE", key, "0", "-1"];
-        expect(await target.call(...range)).toEqual(await primary.call(...range));
+      // Writes at the source are still paused, so the test can compare both sides directly, independently of the importer's own
+      // comparison.
+      const primaries = source.servers.slice(1, 4);
+      const size = await sum(primaries, "DBSIZE");
+      const sizes = await Promise.all(target.shards.map((shard) => shard.call(0, "DBSIZE")));
+      expect(sizes.reduce((total: number, each) => total + Number(each), 0)).toBe(size);
+      for (const primary of primaries) {
+        const [, keys] = (await primary.call("SCAN", "0", "COUNT", "200", "TYPE", "list")) as [
+          string,
+          string[],
+        ];
+        for (const key of keys) {
+          const range = ["LRANGE", key, "0", "-1"];
+          expect(await target.call(...range)).toEqual(await primary.call(...range));
+        }
       }
-    }
-    const planted = (await primaries[0].call("RANDOMKEY")) as string;
-    await target.call("PEXPIREAT", planted, "4102444800000");
-    const comparedFrom = performance.now();
-    expect(await runImport(...sides, "--compare")).toMatchObject({
-      code: 3,
-      lines: [`${size} keys compared, 1 difference`, `Different expiry time: 1 key: "${planted}"`],
-    });
-    report(`--compare of ${size} keys: ${Math.round(performance.now() - comparedFrom)} ms`);
-  });
+      const planted = (await primaries[0].call("RANDOMKEY")) as string;
+      await target.call("PEXPIREAT", planted, "4102444800000");
+      const comparedFrom = performance.now();
+      expect(await runImport(...sides, "--compare")).toMatchObject({
+        code: 3,
+        lines: [
+          `${size} keys compared, 1 difference`,
+          `Different expiry time: 1 key: "${planted}"`,
+        ],
+      });
+      report(`--compare of ${size} keys: ${Math.round(performance.now() - comparedFrom)} ms`);
+    },
+  );
 
   test("follows the deletion of a slot's keys by CLUSTER FLUSHSLOT", async ({ skip }) => {
     const [source, { target, to }] = await Promise.all([RedisCluster.start(false), startTarget()]);

@@ -1,4 +1,4 @@
-/** The comparison and the cutover, against a real server. */
+/** Tests `ferrite import --compare` and `--cutover` (the final switch of clients to Ferrite) against a real Redis server. */
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
@@ -31,7 +31,10 @@ async function apply(server: Server, requests: readonly Request[]): Promise<void
 
 const element = (at: number): string => String(at).padEnd(600, ".");
 
-/** Creates one key of each type. Collections of 2500 elements are compared page by page. */
+/**
+ * Returns requests that create keys of each type, with `count` elements per collection. At 2,500 elements, the comparison has to
+ * read a collection in several batches.
+ */
 function values(count: number): Request[] {
   const stream = (key: string): Request[] => [
     ...numbered(count, (at) => ["XADD", key, `1-${at}`, "field", element(at)]),
@@ -79,7 +82,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --compare", () => {
     expect(JSON.parse(lines[0])).toMatchObject({ differences: [{ kind: "value", count: 9 }] });
   });
 
-  test("lists at most --names differing keys, and escapes control characters in their names", async () => {
+  test("lists no more differing keys per category than --names allows, and escapes control characters in key names", async () => {
     const { source, target, sides } = await startSides();
     await apply(source, [
       ["SET", Buffer.from("\u001b[2J\n\u00ff", "latin1"), "1"],
@@ -104,7 +107,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --compare", () => {
     expect(code).toBe(3);
   });
 
-  test("fails if the source refuses a command, instead of reporting a result", async () => {
+  test("fails, instead of reporting a comparison result, if the source refuses a command", async () => {
     const { source, sides } = await startSides();
     await source.call("SADD", "set", "1");
     await runImport(...sides);
@@ -165,7 +168,7 @@ test.each([
 describe.skipIf(missingRedis() !== null)("ferrite import --cutover", () => {
   const blockedWriters = "blocked_clients:1";
 
-  test("keeps the source paused beyond --pause-timeout while a writer waits", async () => {
+  test("keeps renewing the source's write pause beyond --pause-timeout after the verification, so that a waiting writer stays blocked", async () => {
     const { source, target, sides } = await startSides();
     const state = { count: 0, isWanted: true };
     const writing = (async (): Promise<void> => {
@@ -244,7 +247,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --cutover", () => {
     return { source, proxy, job };
   }
 
-  test("fails when the source's write pause expires", async () => {
+  test("fails if the source's write pause expires before the verification is complete", async () => {
     const { source, proxy, job } = await stalledCutover("--pause-timeout", "1000");
     await source.call("SET", "a", "waits for the end of the pause");
     proxy.pass();

@@ -19,7 +19,10 @@ import {
 
 const DOWN_AFTER_MS = 4000;
 
-/** A primary, its replica and a Sentinel, which has a password of its own. */
+/**
+ * Starts a primary, its replica and a Sentinel that monitors them. The Sentinel's password differs from that of the other two
+ * servers.
+ */
 async function startMonitored() {
   const primary = await Server.start([], "data-secret");
   const replica = await Server.start(
@@ -49,7 +52,7 @@ async function startMonitored() {
 }
 
 describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
-  test("undoes the writes that a Sentinel failover has lost", async () => {
+  test("undoes copied writes that the source itself has lost in a Sentinel failover", async () => {
     const { primary, replica, sentinel, world, from } = await startMonitored();
     const { target, to } = await startTarget();
     await primary.ask([
@@ -92,7 +95,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
     expect(await target.call("INFO", "keyspace")).toMatch(/db0:keys=4,.*\s+db2:keys=1,\S*\s*$/);
   });
 
-  test("keeps the source paused beyond Sentinel's timeout, until the steps in the manual have moved the clients to Ferrite", async () => {
+  test("keeps the source paused during a cutover, beyond Sentinel's timeout, until the operator has pointed Sentinel and the clients at Ferrite", async () => {
     const { primary, replica, sentinel, world, from } = await startMonitored();
     const { target, to } = await startTarget();
     await target.call("CONFIG", "SET", "requirepass", "data-secret");
@@ -104,7 +107,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
       sentinelPassword: "sentinel-secret",
       maxRetriesPerRequest: null,
     });
-    // The client reports each connection that it loses.
+    // Ignore the error event that the client emits each time it loses a connection.
     client.on("error", () => undefined);
     onTestFinished(() => client.disconnect());
     await client.incr("count");
@@ -130,7 +133,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
     await sentinel.hasInfo(`status=ok,address=127.0.0.1:${target.port},`);
   });
 
-  test("works over TLS, with the permissions that the manual lists", async () => {
+  test("works over TLS, with users that have only the permissions listed in the manual", async () => {
     const folder = temporaryFolder();
     const [key, certificate] = [join(folder, "key.pem"), join(folder, "certificate.pem")];
     const request = "req -x509 -newkey rsa:2048 -nodes -subj /CN=test -addext".split(" ");
@@ -144,7 +147,8 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
       "user mover on >secret ~* +@read +psync +replconf +command +info +select +function|list " +
         "+client|pause +client|unpause",
     ]);
-    // This Sentinel has no TLS. It cannot reach the primary, but it names it.
+    // This Sentinel has no TLS, so it cannot reach the primary. It still reports the primary's address, which is all that the
+    // import needs.
     const sentinel = await Server.start([`sentinel monitor Shop 127.0.0.1 ${tlsPort} 2`]);
     const { target, to } = await startTarget();
     const rules = "on >secret ~* +@read +@write +info +select".split(" ");
@@ -175,31 +179,34 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
   });
 
   test.each([
-    ["deletes what the source has deleted", []],
-    ["keeps the keys that the cluster had before", [["SET", "own", "1"]]],
-  ])("after the backlog has overflowed, %s", async (_, own) => {
-    const [source, { target, to }] = await Promise.all([Server.start(), startTarget()]);
-    const proxy = await GatedProxy.before(source.port);
-    onTestFinished(() => proxy.close());
-    await target.ask(own);
-    await source.ask([
-      ["CONFIG", "SET", "repl-backlog-size", "16kb"],
-      ["SET", "deleted", "1"],
-    ]);
-    const from = ["--from", `redis://127.0.0.1:${proxy.port}`, "--on-conflict", "replace"];
-    const following = startImport([...from, ...to, "--follow"]);
-    await following.says("all keys are copied");
-    proxy.lose("both");
-    await source.call("DEL", "deleted");
-    for (let round = 0; round < 5; round++) {
-      await source.ask(numbered(200, (at) => ["SET", `${round}:${at}`, "x".repeat(1000)]));
-    }
-    proxy.pass();
-    await following.says("replicating again");
-    expect(await following.stop(), following.world.errors).toBe(0);
-    expect(await target.call("GET", "deleted")).toBe(null);
-    expect(await target.call("DBSIZE")).toBe(1000 + own.length);
-  });
+    ["deletes the keys that the source has deleted", []],
+    ["keeps the keys that the cluster had before the import", [["SET", "own", "1"]]],
+  ])(
+    "resynchronizes after the source's replication backlog has overflowed, and %s",
+    async (_, own) => {
+      const [source, { target, to }] = await Promise.all([Server.start(), startTarget()]);
+      const proxy = await GatedProxy.before(source.port);
+      onTestFinished(() => proxy.close());
+      await target.ask(own);
+      await source.ask([
+        ["CONFIG", "SET", "repl-backlog-size", "16kb"],
+        ["SET", "deleted", "1"],
+      ]);
+      const from = ["--from", `redis://127.0.0.1:${proxy.port}`, "--on-conflict", "replace"];
+      const following = startImport([...from, ...to, "--follow"]);
+      await following.says("all keys are copied");
+      proxy.lose("both");
+      await source.call("DEL", "deleted");
+      for (let round = 0; round < 5; round++) {
+        await source.ask(numbered(200, (at) => ["SET", `${round}:${at}`, "x".repeat(1000)]));
+      }
+      proxy.pass();
+      await following.says("replicating again");
+      expect(await following.stop(), following.world.errors).toBe(0);
+      expect(await target.call("GET", "deleted")).toBe(null);
+      expect(await target.call("DBSIZE")).toBe(1000 + own.length);
+    },
+  );
 
   test("fails and keeps the copied data when the source restarts empty", async () => {
     const [source, { target, to }] = await Promise.all([Server.start(), startTarget()]);
@@ -227,7 +234,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
     expect(lines.join().includes('"hash"')).toBe((await target.call("EXISTS", "hash")) === 0);
   });
 
-  test("shows its lag on a terminal and in a log", async () => {
+  test("shows its lag in a status line on a terminal, and in log lines otherwise", async () => {
     const [source, { to }] = await Promise.all([Server.start(), startTarget()]);
     const words = ["--from", source.url, ...to, "--follow"];
     const terminal = new FakeWorld();

@@ -1,4 +1,4 @@
-/** The replay of a replication stream and of append-only files. */
+/** Tests how `ferrite import` replays a Redis replication stream and append-only files. */
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { once } from "node:events";
 import { connect, createServer, type AddressInfo } from "node:net";
@@ -32,7 +32,10 @@ async function expectSame(source: Server, to: readonly string[]): Promise<void> 
   );
 }
 
-/** A proxy that edits what passes through it. Null drops the connection. */
+/**
+ * Starts a proxy that passes each reply through `edit`, and returns its port. If `edit` returns null, the proxy drops the
+ * connection.
+ */
 async function editingProxy(
   port: number,
   edit: (request: string, reply: string) => string | null,
@@ -58,7 +61,7 @@ async function editingProxy(
 }
 
 describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
-  test("replays the rewritten commands of a primary's replication stream without reading values from the source", async () => {
+  test("replays commands in the rewritten form in which a primary replicates them, without fetching any values from the source", async () => {
     const [source, { target, to }] = await Promise.all([
       Server.start(["rename-command LPUSH secret"]),
       startTarget(),
@@ -97,7 +100,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
     await expectSame(source, to);
   });
 
-  test("applies a write once although its reply is lost", async () => {
+  test("applies a write only once, even if Ferrite's reply is lost and the write is resent", async () => {
     const [source, { target }] = await Promise.all([Server.start(), startTarget()]);
     let lost = 0;
     const port = await editingProxy(target.port, (request, reply) =>
@@ -168,7 +171,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
     await expectSame(source, to);
   });
 
-  test("stops at a renamed FLUSHDB without printing the secret name, and warns of settings that differ", async () => {
+  test("stops when the source runs a renamed FLUSHDB, does not print the command's secret name, and warns about settings that differ from Ferrite's", async () => {
     const settings = [
       "rename-command FLUSHDB secret",
       "maxmemory-policy allkeys-lru",
@@ -230,7 +233,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
 
 describe.skipIf(missingRedis() !== null)("ferrite import of an append-only file", () => {
   test.each(["yes", "no"])(
-    "reads a folder and a pipe, with aof-use-rdb-preamble %s",
+    "reads the AOF from a directory and from standard input, with aof-use-rdb-preamble %s",
     async (preamble) => {
       const folder = temporaryFolder();
       const settings = [
@@ -292,7 +295,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import of an append-only file"
     },
   );
 
-  test("reports a truncated end and a failed write, and rejects corruption before it writes", async () => {
+  test("reports a truncated last transaction and a failed command, and rejects a corrupt file before it writes anything", async () => {
     const { target, to } = await startTarget();
     const path = join(temporaryFolder(), "appendonly.aof");
     const whole = encodeCommands(

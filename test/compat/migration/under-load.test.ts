@@ -1,4 +1,4 @@
-/** A small run of `pnpm bench migration`. */
+/** Runs the migration benchmark (`pnpm bench migration`) at a small scale. */
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { runProgram } from "../../e2e/harness/program.ts";
@@ -7,7 +7,7 @@ import { missingRedis } from "../redis-server.ts";
 const PROGRAM = join(import.meta.dirname, "../../bench/migration/main.ts");
 
 test.skipIf(missingRedis() !== null)(
-  "a busy source is cut over across a failover and a leader kill, without a DUMP of its large keys",
+  "a Redis under write load is migrated without differences and without a DUMP of its large keys, although it fails over and Ferrite's leader is killed",
   { timeout: 600_000 },
   async () => {
     const words = [

@@ -1,4 +1,4 @@
-/** A real Redis follows a cluster through failures, with tiering and with shards. */
+/** A real Redis server replicates from a Ferrite cluster. The tests cover node failures, tiering (values stored on disk) and shards. */
 import { spawn } from "node:child_process";
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import type { NodeSession } from "../../../packages/cli/src/connection/node-session.ts";
@@ -26,7 +26,7 @@ async function follow(...options: Parameters<typeof startReplica>): Promise<Repl
   return replica;
 }
 
-describe.skipIf(missing)("a replica of a cluster with values on disk", () => {
+describe.skipIf(missing)("a Redis replica of a cluster that keeps some values on disk", () => {
   let cluster: TestCluster;
   const at = (index: number): NodeSession => sessionAt(cluster.nodes[index].port);
   const call = (line: string, index = 0) => cluster.call(index, ...line.split(" "));
@@ -97,7 +97,7 @@ describe.skipIf(missing)("a replica of a cluster with values on disk", () => {
     expect(await infoOf(at(1))).toMatchObject({ sync_partial_ok: "1", sync_full: "0" });
   });
 
-  test("is not sent values that Redis cannot store, which the node reports in its log and in INFO", async () => {
+  test("is not sent data types that Redis cannot store, and the node reports the omission in its log and in INFO", async () => {
     await call("BF.ADD seen a");
     const replica = await follow(cluster.nodes[2].port);
     await caughtUp(at(2), replica.session);
@@ -127,7 +127,7 @@ describe.skipIf(missing)("a replica of a cluster with values on disk", () => {
     expect(await replica.session.askOne("EXISTS", "private")).toBe(0);
   });
 
-  test("is dropped when it stops reading, while writes continue, and cannot resume beyond the backlog", async () => {
+  test("is disconnected if it stops reading while writes continue, and needs a full resynchronization once it is behind the backlog", async () => {
     const source = at(0);
     const limits = ["client-output-buffer-limit", "replica 4mb 0 0", "repl-backlog-size", "1mb"];
     expect(await source.askOne("CONFIG", "SET", ...limits)).toBe("OK");
@@ -149,7 +149,7 @@ describe.skipIf(missing)("a replica of a cluster with values on disk", () => {
     await again.receives("+FULLRESYNC");
   });
 
-  test("can be redis-cli --replica, which prints the changes", async () => {
+  test("may be `redis-cli --replica`, which then prints each write", async () => {
     const tool = spawn("stdbuf", [
       "-oL",
       "redis-cli",

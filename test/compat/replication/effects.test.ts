@@ -1,4 +1,4 @@
-/** Sends random commands to a node, and compares its data with that of a real replica. */
+/** Sends random commands to a Ferrite node, and compares the node's data with that of a real Redis or Valkey replica. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { NodeSession } from "../../../packages/cli/src/connection/node-session.ts";
 import { OneNode } from "../../../packages/cli/test/user/one-node.ts";
@@ -16,7 +16,7 @@ const REQUESTS = 80;
 describe.skipIf(missingRedisOrValkey() !== null).each([
   ["Redis", REDIS_SERVER],
   ["Valkey", VALKEY_SERVER],
-])("a %s replica", (name, binary) => {
+])("a %s replica of a Ferrite node", (name, binary) => {
   let node: OneNode;
   let source: NodeSession;
   let replica: Replica;
@@ -36,7 +36,7 @@ describe.skipIf(missingRedisOrValkey() !== null).each([
   });
 
   async function write(seed: number, check: (label: string) => Promise<void>): Promise<void> {
-    // Without active expiry, writes find keys and fields that have expired but still exist.
+    // Some seeds turn active expiry off, so that writes meet keys and fields that have expired but have not been removed yet.
     const prepared = await source.ask([
       ["FLUSHALL"],
       ["DEBUG", "SET-ACTIVE-EXPIRE", seed % 5 < 3 ? "0" : "1"],
@@ -49,7 +49,7 @@ describe.skipIf(missingRedisOrValkey() !== null).each([
     }
   }
 
-  test("has the same data after random commands of every kind", async () => {
+  test("has the same data as the node after random commands of every kind", async () => {
     for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++)
       await write(seed, (label) => expectEqualData(source, replica.session, { label }));
     // Some rare commands, such as COPY of a vector set, force a full resynchronization. Limit the number of resynchronizations,
@@ -57,7 +57,7 @@ describe.skipIf(missingRedisOrValkey() !== null).each([
     expect(Number((await infoOf(source))["sync_full"])).toBeLessThan(2 + SEEDS / 10);
   });
 
-  test("has the same data if its full synchronization happens during random commands", async () => {
+  test("has the same data as the node if its full synchronization overlaps with random commands", async () => {
     for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS / 5; seed++) {
       await write(seed, async (label) => {
         if (label.endsWith("batch 1")) {

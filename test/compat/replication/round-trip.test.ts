@@ -7,7 +7,7 @@ import { missingRedis } from "../redis-server.ts";
 import { expectEqualData, startReplica } from "./replica.ts";
 
 test.skipIf(missingRedis() !== null)(
-  "writes imported from one Redis reach a second Redis through a node with tiering, and the manual's cutover steps verify them",
+  "data imported from one Redis into a node with tiering reaches a second Redis that replicates from the node, and --compare verifies that copy",
   async () => {
     const node = await OneNode.start(() => Promise.resolve({ maxmemory: "16mb", maxdisk: "1gb" }));
     onTestFinished(() => node.stop());

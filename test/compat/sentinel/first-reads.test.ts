@@ -1,6 +1,6 @@
 /**
- * The first read after a failover, with default settings and redis-py. SENTINEL_CLIENTS names the folder that clients/install.sh has
- * filled, and LEADER_KILLS sets the number of failovers.
+ * Checks that redis-py's first read after a failover is not stale with the default settings. SENTINEL_CLIENTS names the directory
+ * into which clients/install.sh has installed the clients, and LEADER_KILLS sets the number of failovers.
  */
 import { spawn } from "node:child_process";
 import { join } from "node:path";

@@ -55,6 +55,9 @@ const nodeRedis: Workload = (ports, progress) => {
   };
 };
 
-it.each(FAULTS)("continue after a %s of the leader and lose no job", async (fault) => {
-  expect(await lostJobs(fault, { ioredis, "node-redis": nodeRedis })).toEqual([]);
-});
+it.each(FAULTS)(
+  "ioredis and node-redis in Sentinel mode continue after a %s of the leader, and lose no acknowledged job",
+  async (fault) => {
+    expect(await lostJobs(fault, { ioredis, "node-redis": nodeRedis })).toEqual([]);
+  },
+);

@@ -1,4 +1,7 @@
-/** redis-py, Celery, go-redis and Jedis in Sentinel mode. SENTINEL_CLIENTS names the folder that clients/install.sh has filled. */
+/**
+ * Tests redis-py, Celery, go-redis and Jedis in Sentinel mode. SENTINEL_CLIENTS names the directory into which clients/install.sh
+ * has installed them.
+ */
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
@@ -9,7 +12,10 @@ const INSTALLED = process.env["SENTINEL_CLIENTS"] ?? "";
 const SOURCES = join(import.meta.dirname, "clients");
 if (INSTALLED === "") process.stderr.write("skipped: SENTINEL_CLIENTS is not set\n");
 
-/** The programs print the lines `acknowledged <job>` and `completed`. */
+/**
+ * Returns a workload that runs the given client programs. They report their progress by printing the lines `acknowledged <job>` and
+ * `completed`.
+ */
 function programs(...commands: readonly (readonly string[])[]): Workload {
   return (ports, progress) => {
     const env = {
@@ -36,7 +42,7 @@ function programs(...commands: readonly (readonly string[])[]): Workload {
 }
 
 it.skipIf(INSTALLED === "").each(FAULTS)(
-  "continue after a %s of the leader and lose no queued job",
+  "redis-py, Celery, go-redis and Jedis continue after a %s of the leader, and lose no job except at most one Celery task",
   async (fault) => {
     const python = ["python3", "-u", "jobs.py"];
     const lost = await lostJobs(fault, {
@@ -45,7 +51,7 @@ it.skipIf(INSTALLED === "").each(FAULTS)(
       "go-redis": programs([join(INSTALLED, "go-jobs")]),
       jedis: programs(["java", "-XX:TieredStopAtLevel=1", "Jobs"]),
     });
-    // A Celery worker loses the task that it is fetching if the reply to its BRPOP is lost.
+    // One lost Celery task is tolerated, because a worker loses the task that it is fetching if the reply to its BRPOP is lost.
     expect(lost.filter((job) => !job.startsWith("celery-tasks "))).toEqual([]);
     expect(lost.length).toBeLessThanOrEqual(1);
   },

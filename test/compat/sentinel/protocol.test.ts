@@ -1,4 +1,7 @@
-/** The replies of a Sentinel port, its access control, and its behaviour without a quorum. */
+/**
+ * Tests a node's Sentinel port, on which it emulates Redis Sentinel: the replies, the access control, and the behaviour without a
+ * quorum.
+ */
 import { spawn } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -37,13 +40,13 @@ function error(text: string): unknown {
   return { text: expect.stringContaining(text) };
 }
 
-/** One field of each record that a SENTINEL subcommand returns. */
+/** Runs a SENTINEL subcommand, and returns the values of `field` in all records of the reply. */
 async function column(client: RespClient, field: string, ...words: string[]): Promise<Set<string>> {
   const records = (await client.call("SENTINEL", ...words)) as string[][];
   return new Set(records.map((record) => record[record.indexOf(field) + 1]));
 }
 
-it("describes the leader, the followers and the other Sentinel ports", async () => {
+it("a Sentinel port reports the leader as master, the followers as replicas, and the other nodes' Sentinel ports", async () => {
   const [first, ...others] = sentinels.cluster.nodes.map(({ port }) => String(port));
   const client = await connect(2);
   expect(await client.call(...ADDRESS)).toEqual(["127.0.0.1", first]);
@@ -60,7 +63,7 @@ it("describes the leader, the followers and the other Sentinel ports", async () 
   expect(await client.call("INFO")).toMatch(/redis_mode:sentinel.*master0:name=shop,status=ok/s);
 });
 
-it("rejects other master names, data commands and reconfiguration", async () => {
+it("a Sentinel port rejects unknown master names, data commands and reconfiguration", async () => {
   const client = await connect(1);
   expect(await client.call(...ADDRESS.with(2, "other"))).toBeNull();
   expect(await client.call("SENTINEL", "FAILOVER", "other")).toEqual(error("No such master"));
@@ -70,7 +73,7 @@ it("rejects other master names, data commands and reconfiguration", async () => 
   expect(await sentinels.cluster.call(1, ...ADDRESS)).toEqual(error("unknown command"));
 });
 
-it("gives TLS clients the TLS ports, and follows require-tls", async () => {
+it("a Sentinel port gives TLS clients the nodes' TLS ports, and refuses plaintext clients if require-tls is set", async () => {
   const options = { ca: readFileSync(join(sentinels.cluster.directory, "certs", "ca.crt")) };
   const client = await RespClient.connectTls(sentinelTlsPorts[2], options);
   const admin = await RespClient.connectTls(tlsPorts[2], options);
@@ -83,7 +86,7 @@ it("gives TLS clients the TLS ports, and follows require-tls", async () => {
   await admin.call("CONFIG", "SET", "require-tls", "no");
 });
 
-it("applies the cluster's users, and audits denials", async () => {
+it("a Sentinel port enforces the cluster's ACL users, and records denials in the audit log", async () => {
   const admin = await sentinels.cluster.client(1);
   await admin.call("ACL", "SETUSER", "admin", "on", ">admin-secret", "+@all", "~*", "&*");
   await admin.call("AUTH", "admin", "admin-secret");
@@ -108,7 +111,7 @@ it("applies the cluster's users, and audits denials", async () => {
   await admin.call("ACL", "SETUSER", "default", "on");
 });
 
-it("publishes and audits a failover, and ignores messages from the data port", async () => {
+it("a Sentinel port publishes and audits a failover, and does not relay messages published on the data port", async () => {
   const { cluster, ports } = sentinels;
   const subscriber = new Redis(ports[1], "127.0.0.1");
   onTestFinished(() => subscriber.disconnect());
@@ -133,7 +136,7 @@ it("publishes and audits a failover, and ignores messages from the data port", a
 });
 
 it.skipIf(missingRedis() !== null)(
-  "warns about a Redis Sentinel that monitors a node",
+  "a node warns when a real Redis Sentinel monitors it",
   async () => {
     const { cluster } = sentinels;
     const file = join(cluster.directory, "sentinel.conf");
@@ -151,7 +154,7 @@ it.skipIf(missingRedis() !== null)(
   },
 );
 
-it("disconnects its clients without a quorum, and reports no master until the quorum is back", async () => {
+it("a node that loses the quorum disconnects its clients, and its Sentinel port reports no master until the quorum is back", async () => {
   const { cluster, links } = sentinels;
   await sentinels.leadFromFirst();
   expect(cluster.log(1).split("a Redis Sentinel monitors").length).toBeLessThanOrEqual(2);

@@ -1,7 +1,7 @@
 /**
- * Runs cluster clients and redis-cli against two shards. Each client first tests its commands once. Then it increments keys in
- * rounds and checks every reply, while all slots move. The clients in other languages need SENTINEL_CLIENTS: see
- * ../sentinel/clients/install.sh.
+ * Runs cluster clients and redis-cli against two shards. Each client first tests its commands once. Then it increments a set of
+ * keys in a loop and checks every reply, while all slots move. The clients in other languages run only if SENTINEL_CLIENTS is set:
+ * see ../sentinel/clients/install.sh.
  */
 import { execFile } from "node:child_process";
 import { join } from "node:path";
@@ -50,7 +50,7 @@ async function run(program: string, ...words: string[]): Promise<void> {
   await promisify(execFile)(program, words, { cwd, env, signal: ending.signal });
 }
 
-it("clients work unmodified, and see no error while slots move", async () => {
+it("unmodified cluster clients work, and see no error while all slots move between shards", async () => {
   const clients: Record<string, Promise<void>> = {
     ioredis: runIoredis(port, PASSWORD),
     "node-redis": runNodeRedis(port, PASSWORD),

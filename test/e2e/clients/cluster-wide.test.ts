@@ -1,4 +1,4 @@
-/** Tests subscriber counts, detection of lost Pub/Sub messages, CLIENT KILL and CLIENT PAUSE across real nodes and shards. */
+/** Tests subscriber counts, detection of lost pub/sub messages, CLIENT KILL and CLIENT PAUSE across real nodes and shards. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { pause, TestCluster, until } from "../harness/cluster.ts";
 import type { RespClient, RespValue } from "../harness/resp-client.ts";
@@ -14,7 +14,7 @@ async function clientAfter(at: TestCluster, node: number, ...words: string[]): P
   return client;
 }
 
-/** Publishes in a script, and returns the count. */
+/** Publishes to a room's channel from a Lua script, and returns the number of subscribers that PUBLISH reports. */
 async function publish(at: TestCluster, node: number, room: string): Promise<RespValue> {
   return await at.call(node, "EVAL", PUBLISH, "0", room);
 }
@@ -43,7 +43,7 @@ describe("In a cluster of three nodes", () => {
   });
   afterAll(() => cluster.close());
 
-  it("scripts and transactions count a subscription as soon as it is confirmed", async () => {
+  it("PUBLISH in scripts and transactions counts a subscriber on any node as soon as its SUBSCRIBE is confirmed", async () => {
     const publisher = await cluster.client(0);
     for (let round = 0; round < 20; round++) {
       const channel = `room:${round}`;
@@ -60,7 +60,7 @@ describe("In a cluster of three nodes", () => {
     await until("no subscribers", async () => (await publish(cluster, 1, "19")) === 0);
   });
 
-  it("PUBSUB covers all nodes in scripts and transactions", async () => {
+  it("PUBSUB in scripts and transactions reports the subscriptions of all nodes", async () => {
     const subscribers = [
       await clientAfter(cluster, 1, "SUBSCRIBE", "b"),
       await clientAfter(cluster, 2, "SUBSCRIBE", "b"),
@@ -131,7 +131,7 @@ describe("In a cluster of three nodes", () => {
     expect(new Set(await Promise.all(writes))).toEqual(new Set([1, 2, 3]));
   });
 
-  it("killing and restarting a node drops its subscriber counts, and closes no other subscriber", async () => {
+  it("a killed node's subscribers are no longer counted, and its crash and restart disconnect no other subscriber", async () => {
     const dying = await cluster.leader();
     const staying = (dying + 1) % 3;
     const subscriber = await clientAfter(cluster, staying, "SUBSCRIBE", "room:x");
@@ -146,7 +146,7 @@ describe("In a cluster of three nodes", () => {
     const late = await clientAfter(cluster, dying, "SUBSCRIBE", "room:x");
     listen(late);
     expect(await publish(cluster, staying, "x")).toBe(2);
-    // If messages had been lost, the node would close the subscribers within four seconds.
+    // A node disconnects its subscribers within four seconds if they may have missed messages, so wait longer than that.
     await pause(6000);
     expect([subscriber.isOpen, late.isOpen]).toEqual([true, true]);
   });

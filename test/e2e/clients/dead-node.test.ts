@@ -23,7 +23,7 @@ it("ioredis and node-redis fail over to another node, keep their database, and r
     rootNodes: ports.map((port) => ({ url: `redis://127.0.0.1:${port}` })),
     defaults: { database: 3 },
   });
-  // Both clients emit errors about the killed node.
+  // Ignore the error events that both clients emit when their node is killed.
   ioredis.on("error", () => undefined);
   nodeRedis.on("error", () => undefined);
   try {
@@ -36,7 +36,7 @@ it("ioredis and node-redis fail over to another node, keep their database, and r
       await expect
         .poll(() => nodeRedis.set("b", value).catch(String), { timeout: 30_000 })
         .toBe("OK");
-      // One client's write may reach the other client's node slightly later.
+      // Poll, because one client's write may reach the other client's node slightly later.
       await expect.poll(() => ioredis.mget("a", "b")).toEqual([value, value]);
       await expect.poll(() => nodeRedis.mGet(["a", "b"])).toEqual([value, value]);
       expect(await ioredis.info("keyspace")).toBe(

@@ -47,7 +47,7 @@ describe("ioredis", () => {
     expect(await redis.dbsize()).toBe(2000);
   });
 
-  it("authenticates, and reports error replies", async () => {
+  it("authenticates with a password, and turns error replies into exceptions", async () => {
     const test = await startTestServer({ config: { requirepass: "secret" } });
     const redis = connect(test.port, { password: "secret" });
     await redis.set("a", "text");

@@ -34,7 +34,7 @@ describe.each([2, 3] as const)("node-redis with RESP%d", (RESP) => {
     expect(view.libraryName).toMatch(/^node-redis/);
   });
 
-  it("pipelines automatically, and keeps the order", async () => {
+  it("pipelines commands automatically, and gets the replies in order", async () => {
     const test = await startTestServer();
     const client = await open(test.port);
     const replies: Promise<unknown>[] = [];

@@ -16,7 +16,7 @@ afterAll(async () => {
 
 it("ioredis neither loses nor duplicates a write across a restart (O10)", async () => {
   const redis = new Redis({ port: cluster.nodes[0].port, maxRetriesPerRequest: null });
-  // Connections are refused while the node is down.
+  // Ignore the error events for connections that are refused while the node is down.
   redis.on("error", () => undefined);
   let count = 0;
   const over = new AbortController();

@@ -4,7 +4,10 @@ import { TestCluster } from "../harness/cluster.ts";
 import type { RespClient } from "../harness/resp-client.ts";
 
 const NODES = [0, 1, 2];
-/** This is more connections than any node has accepted before the test. */
+/**
+ * The number of connections per node. It exceeds the number that any node has accepted before, so simple per-node counters would
+ * produce colliding client IDs.
+ */
 const CONNECTIONS = 20;
 const ELEMENTS = Array.from({ length: 2000 }, (_, index) => `element:${index}`);
 
@@ -41,7 +44,7 @@ it.each([
   { fill: ["SADD", "s", ...ELEMENTS], scan: ["SSCAN", "s"] },
   { fill: ["ZADD", "z", ...ELEMENTS.flatMap((member) => ["1", member])], scan: ["ZSCAN", "z"] },
 ])(
-  "a cursor of $scan.0 from one node can be continued on any other node",
+  "an iteration with $scan.0 returns every element even if each call goes to a different node",
   async ({ fill, scan }) => {
     const inTurn = clients.map(([client]) => client);
     await inTurn[0].call(...fill);

@@ -1,4 +1,4 @@
-/** Clusters inside another Node program. */
+/** Tests clusters that are embedded in another Node.js program. */
 import { execFile } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -15,7 +15,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { RespClient, type RespValue } from "../harness/resp-client.ts";
 import { eventually } from "../harness/eventually.ts";
 
-/** Holds all temporary files, so that leftovers can be detected. */
+/** The temporary directory for each test, so that the test can detect leftover files. */
 let directory: string;
 let temporaryBefore: string | undefined;
 const clusters: Cluster[] = [];
@@ -80,7 +80,7 @@ describe("an embedded cluster", () => {
 
   it("keeps serving while its leader is stopped, and the restarted node catches up", async () => {
     const cluster = await start();
-    // On a busy machine, an election may follow the start.
+    // Retry, because on a busy machine another election may follow the start.
     const leader = await eventually(() => {
       const node = cluster.leader();
       expect(node).not.toBeNull();
@@ -151,7 +151,7 @@ describe("an embedded cluster", () => {
   });
 });
 
-describe("an embedded node without a configuration", () => {
+describe("an embedded node started with `startNode`", () => {
   it("serves on a free port, and deletes its data when it stops", async () => {
     const before = traces();
     const node = await startNode();

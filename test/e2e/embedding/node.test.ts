@@ -1,4 +1,4 @@
-/** A node inside another Node program. */
+/** Tests a node that is embedded in another Node.js program. */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
