@@ -66,7 +66,7 @@ function ferriteCerts(...words: readonly string[]): void {
   execFileSync(process.execPath, [FERRITE, "certs", ...words, "--out", directory]);
 }
 
-it("rejects a request with a missing or wrong token, or without the required scope", async () => {
+it("the HTTP API rejects a request whose token is missing, is wrong or lacks the required scope", async () => {
   for (const token of ["", WRONG]) {
     for (const request of ["GET /cluster/status", "GET /audit", "POST /admin/drain"]) {
       expect(await ask(0, request, { token })).toEqual([401, { error: "unauthorized" }]);
@@ -102,7 +102,7 @@ it("every node reports the status of the entire cluster", async () => {
 
 it("a token that is bound to an ACL user has that user's current permissions", async () => {
   const snapshot = "POST /admin/snapshot";
-  // Retries, because an ACL change does not wait for a stalled node.
+  // Retry, because an ACL change is acknowledged without waiting for a stalled node, which may apply it later.
   const expectStatus = (status: number): Promise<void> =>
     eventually(async () => expect((await ask(1, snapshot, { token: BACKUP }))[0]).toBe(status));
   await expectStatus(401);
@@ -113,7 +113,7 @@ it("a token that is bound to an ACL user has that user's current permissions", a
   await expectStatus(401);
 });
 
-it("a snapshot contains the writes that precede the request", async () => {
+it("a snapshot requested over HTTP contains the writes that precede the request", async () => {
   const leader = await cluster.leader();
   for (const key of ["a", "b", "c"]) expect(await cluster.call(leader, "SET", key, "1")).toBe("OK");
   const [status, response] = await ask(leader, "POST /admin/snapshot", { token: OPERATOR });
@@ -123,13 +123,13 @@ it("a snapshot contains the writes that precede the request", async () => {
   expect((await ask(leader, "GET /cluster/status"))[1]["snapshot_index"]).toBe(response["index"]);
 });
 
-it("transfers leadership to the named member, also when a third node gets the request", async () => {
+it("the HTTP API transfers leadership to the named member, even if the request goes to neither the old nor the new leader", async () => {
   const from = await cluster.leader();
   const to = (from + 1) % 3;
   const asked = (from + 2) % 3;
   const { name } = cluster.nodes[to];
   const body = { target: name };
-  // On a busy machine, a transfer can time out or be followed by an election.
+  // Retry, because on a busy machine a transfer can time out or be followed by an election.
   await eventually(async () => {
     const [status, response] = await ask(asked, "POST /admin/transfer-leadership", { body });
     expect([status, response]).toEqual([200, expect.objectContaining({ leader_name: name })]);
@@ -138,7 +138,7 @@ it("transfers leadership to the named member, also when a third node gets the re
   });
 });
 
-it("a drained leader steps down, keeps serving its connections, and is not ready until the drain is canceled", async () => {
+it("a drained leader steps down and keeps serving its connections, but fails /readyz until the drain is canceled", async () => {
   const drained = await cluster.leader();
   const client = await cluster.client(drained);
   expect(await client.call("SET", "k", "before")).toBe("OK");
@@ -180,7 +180,7 @@ describe("reloading certificates", () => {
   });
 });
 
-it("the dashboard, alerts and manual use only metrics that a node exports", async () => {
+it("the Grafana dashboard, the Prometheus alerts and the manual mention only metrics that a node exports", async () => {
   const { host, httpPort } = cluster.nodes[0];
   const text = await (await fetch(`http://${host}:${httpPort}/metrics`)).text();
   const exported = new Set([...text.matchAll(/^# TYPE (\w+) /gm)].map(([, name]) => name));
@@ -191,7 +191,7 @@ it("the dashboard, alerts and manual use only metrics that a node exports", asyn
   ];
   for (const file of files) {
     const used = readFileSync(new URL(`../../deploy/${file}`, import.meta.url), "utf8");
-    // Skips names that end in "_", which are prefixes.
+    // The pattern skips names that end in "_", because they are prefixes rather than complete metric names.
     const names = [...used.matchAll(/\bferrite_\w*[a-z]\b/g)].map(([name]) => name);
     expect(names.length).toBeGreaterThan(5);
     const lost = names.filter((name) => !exported.has(name.replace(/_bucket$/, "")));

@@ -1,4 +1,4 @@
-/** An idle node releases memory, and `used_memory_process` reports what it holds. */
+/** Checks that an idle node releases memory, and that `used_memory_process` reports the memory that the process still holds. */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { TestCluster } from "./harness/cluster.ts";
 
@@ -6,9 +6,15 @@ const MEBIBYTE = 1024 * 1024;
 const VALUE_BYTES = 8000;
 /** These keys take 76 MiB, so the node's allocator must reserve a third memory region. */
 const KEYS = 10_000;
-/** Allows for the allocator's unused chunks, the log cache, newly compiled code and V8's young generation. */
+/**
+ * The permitted memory beyond the keys. It covers the allocator's unused chunks, the Raft log cache, newly compiled code and V8's
+ * young generation.
+ */
 const OVERHEAD_BYTES_MAX = 24 * MEBIBYTE;
-/** Postpones the garbage collection that V8 runs a few seconds after startup, which could be mistaken for the node's own. */
+/**
+ * Postpones the garbage collection that V8 runs a few seconds after startup, so that the test sees only the collections that the
+ * node triggers itself.
+ */
 const NO_REDUCER =
   "import{setFlagsFromString}from'node:v8';setFlagsFromString('--gc-memory-reducer-start-delay-ms=3600000');";
 

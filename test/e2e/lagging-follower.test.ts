@@ -1,4 +1,7 @@
-/** A follower that needs entries which were compacted from the log catches up from a snapshot, while writes continue. */
+/**
+ * Tests a follower that needs Raft log entries that the leader has already compacted. It must catch up from a snapshot while writes
+ * continue.
+ */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -28,9 +31,10 @@ beforeAll(async () => {
       "log-segment-bytes": "1mb",
       "snapshot-log-bytes": "1mb",
       "log-cache-bytes": "1mb",
-      // Longer than a test waits, so that no reply is caused by this timeout.
+      // This is longer than any test waits, so that the proposal timeout never causes a reply.
       "proposal-timeout-ms": "120000",
-      // Otherwise an isolated follower would reject all requests, even shortly after installing its snapshot.
+      // Without this high limit, an isolated follower would consider its ACL state stale and reject all requests, even shortly
+      // after installing its snapshot.
       "acl-max-staleness-ms": "600000",
     },
   });
@@ -68,7 +72,7 @@ async function number(node: number, fact: string): Promise<number> {
 }
 
 it(
-  "catches up from a snapshot after 200,000 writes, under load, and then has the same data as the leader",
+  "a follower that has missed 200,000 writes catches up from a snapshot under load, and then has the same data as the leader",
   async () => {
     const leader = await cluster.leader();
     const follower = (leader + 1) % 3;
@@ -81,7 +85,7 @@ it(
     const writer = await cluster.client(witness);
     await writeAll(writer);
     const writesMs = performance.now() - startedAtMs;
-    // The entries that the follower needs are compacted, in memory and on disk.
+    // Check that the leader has compacted the entries that the follower needs, both in memory and on disk.
     expect(oldFiles.length).toBeGreaterThan(0);
     await eventually(async () => {
       expect(await number(leader, "snapshot_index")).toBeGreaterThan(lastBefore);
@@ -117,8 +121,8 @@ it(
       const behind = [follower, witness].map((node) => number(node, "applied_index"));
       return (await Promise.all(behind)).every((index) => index >= applied);
     });
-    // The other follower sends the snapshot in place of the leader, provided that the leader's log continues where that snapshot
-    // ends.
+    // Either node may have sent the snapshot. The leader delegates the transfer to the other follower only if its own log continues
+    // where that follower's snapshot ends.
     const sentBytes = await snapshotBytesSent(witness);
     const leaderSentBytes = await snapshotBytesSent(leader);
     expect(sentBytes + leaderSentBytes).toBeGreaterThan(0);
@@ -136,7 +140,7 @@ it(
 );
 
 it(
-  "replies UNKNOWNOUTCOME to a write whose entry was replaced by a snapshot, and accepts the next write at once",
+  "a follower replies UNKNOWNOUTCOME to a pending write if it receives a snapshot instead of that write's log entry, and then accepts the next write",
   async () => {
     const leader = await cluster.leader();
     const follower = (leader + 1) % 3;

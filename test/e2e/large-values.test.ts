@@ -1,7 +1,7 @@
 /**
- * Writes a value of the maximum size (proto-max-bulk-len) through a follower and through the leader: one fragmented frame, one log
- * record and one reply. Elections are only reported here, since a busy machine can cause them too. peers/large-frames.test.ts checks
- * that heartbeats overtake such a frame.
+ * Writes a value of the maximum size (proto-max-bulk-len) through a follower and through the leader. The value travels between
+ * nodes as one fragmented frame and is stored as one log record. Elections are reported but do not fail the test, because a busy
+ * machine can cause them too. peers/large-frames.test.ts checks that heartbeats overtake such a frame.
  */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { TestCluster, report, until } from "./harness/cluster.ts";
@@ -16,7 +16,7 @@ let order: readonly number[];
 beforeAll(async () => {
   cluster = await TestCluster.start({
     settings: {
-      // The duration depends on the disk: three copies are synced on one machine, alongside other tests.
+      // The write may be slow, because all three nodes sync their copies to one disk, which other tests use too.
       "proposal-timeout-ms": "120000",
     },
   });

@@ -1,4 +1,4 @@
-/** With default settings, every way to read sees each write that another node has acknowledged. */
+/** Checks that, with default settings, every kind of read sees each write that another node has acknowledged. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { toolNodeId } from "../../packages/node/src/server/commands/cluster/topology.ts";
 import { slotOf } from "../../packages/node/src/engine/shards/slots.ts";
@@ -17,7 +17,10 @@ type Commands = (round: Round) => string[][];
 
 const set: Commands = ({ key, value }) => [["SET", key, value]];
 
-/** Builds a probe that succeeds if the written value appears in the last reply to the read commands. */
+/**
+ * Builds a probe, a function that writes through one node, reads through another, and returns whether the read was fresh. Here, the
+ * written value must appear in the last reply.
+ */
 function probeOf(write: Commands, read: Commands): Probe {
   return async (round) => {
     await round.writer.send(...write(round));
@@ -25,7 +28,7 @@ function probeOf(write: Commands, read: Commands): Probe {
   };
 }
 
-/** Builds a probe for a command that lists keys. It writes the value as the name of the only key in the client's own database. */
+/** Builds a probe for a command that lists keys. The value becomes the name of the only key in a database that no other client uses. */
 function listing(...words: string[]): Probe {
   return probeOf(
     ({ client, value }) => [["SELECT", String(client + 1)], ["FLUSHDB"], ["SET", value, ""]],
@@ -84,7 +87,7 @@ const PROBES: Readonly<Record<string, Probe>> = {
     await writer.send(select, ["SET", value, ""]);
     return (await reader.send(select, ["DBSIZE"])) === count;
   },
-  // A stale node would return the previous entry at once instead of blocking.
+  // The stream keeps only its newest entry, so a stale node would return the previous entry instead of the new one.
   "XREAD BLOCK": probeOf(
     ({ key, value }) => [["XADD", key, "MAXLEN", "1", "*", "field", value]],
     ({ key }) => [["XREAD", "BLOCK", "0", "STREAMS", key, "0"]],
@@ -192,7 +195,7 @@ describe("a new sharded cluster", () => {
   });
   afterAll(() => cluster?.close());
 
-  it("serves no stale read at followers that were paused while the slot moved", async () => {
+  it("serves no stale read at followers that were paused while the key's slot moved to another shard", async () => {
     const owner = await cluster.ownerOf("moved");
     const [source, target] = [cluster.shards[owner], cluster.shards[1 - owner]];
     const targetId = toolNodeId((await cluster.list())!.shards[1 - owner].members[0].id);
@@ -222,7 +225,7 @@ describe("a new sharded cluster", () => {
     const [atSource, atTarget] = await Promise.all(reads);
     const redirection = { text: expect.stringMatching(/^MOVED /) };
     expect(atSource).toEqual(redirection);
-    // A follower that has not learned of the move yet redirects to the source.
+    // A follower of the target shard may not know of the move yet. It then redirects to the source shard, which is acceptable.
     expect(atTarget).toEqual(atTarget instanceof RespError ? redirection : "new");
     await cluster.settled();
     expect(await to.client.call("GET", "moved")).toBe("new");

@@ -1,6 +1,6 @@
 /**
- * Tests the UDP failure detector: it quickly suspects a member that is down, clears the suspicion on its return, and ignores
- * non-members.
+ * Tests the UDP failure detector. It must quickly suspect a member that is down, clear the suspicion when the member returns, and
+ * ignore datagrams from non-members.
  */
 import { randomBytes } from "node:crypto";
 import { createSocket } from "node:dgram";
@@ -68,7 +68,7 @@ async function untilSeen(member: number, isSuspected: boolean): Promise<number> 
 }
 
 describe("a member", () => {
-  it("that is paused is suspected by all others, until it resumes", async () => {
+  it("that is paused is suspected of failure by all other nodes, until it resumes", async () => {
     const member = ((await cluster.leader()) + 1) % 3;
     process.kill(cluster.pid(member), "SIGSTOP");
     const suspectedMs = await untilSeen(member, true);
@@ -77,7 +77,7 @@ describe("a member", () => {
     report(`suspected after ${suspectedMs.toFixed()} ms, forgiven after ${clearedMs.toFixed()} ms`);
   });
 
-  it("that is killed is suspected by all others, until it restarts", async () => {
+  it("that is killed is suspected of failure by all other nodes, until it restarts", async () => {
     const member = ((await cluster.leader()) + 1) % 3;
     await cluster.end(member, "SIGKILL");
     report(`suspected after ${(await untilSeen(member, true)).toFixed()} ms`);
@@ -99,7 +99,10 @@ it("A paused leader is replaced, and catches up when it resumes", async () => {
   });
 });
 
-/** Floods the leader with random datagrams, and checks that nothing but a metric changes. */
+/**
+ * Floods the leader with random datagrams. Checks that no node is suspected, that no election happens, and that a metric counts the
+ * flood.
+ */
 async function flood(): Promise<void> {
   const leader = await cluster.leader();
   const before = await cluster.status(leader);
@@ -124,16 +127,16 @@ async function flood(): Promise<void> {
     return /^ferrite_probe_floods_total [1-9]/m.test(await metricsOf(leader));
   });
 }
-it("A flood of random datagrams causes no election and no suspicion", async () => {
+it("A flood of random UDP datagrams causes no election, and no member is suspected of failure", async () => {
   // Retries, because other load on the machine can cause an election or a suspicion too.
   await eventually(flood);
 });
 
-it("A node that UDP cannot reach keeps working, and the others warn about it once", async () => {
+it("A node that is unreachable over UDP keeps working, and the other nodes warn about it once", async () => {
   const member = ((await cluster.leader()) + 1) % 3;
   const others = NODES.filter((node) => node !== member);
   await cluster.end(member, "SIGTERM");
-  // Skips the log so far, which may have warnings about nodes that earlier tests paused.
+  // Ignore the log output so far, which may contain warnings about nodes that earlier tests paused.
   const before = new Map(others.map((node) => [node, cluster.log(node).length]));
   const warning = "Members do not respond to UDP pings";
   /** The warnings about missing pings and the notices of recovery, in log order. */
@@ -151,7 +154,7 @@ it("A node that UDP cannot reach keeps working, and the others warn about it onc
   );
   await untilSeen(member, false);
   expect(await cluster.call(member, "SET", "blocked", "yes")).toBe("OK");
-  // A stall of the machine may cause a second warning, but only after a notice of recovery.
+  // No message may appear twice in a row. A stall of the machine may cause a second warning, but only after a notice of recovery.
   for (const node of others) {
     const all = pingMessages(node);
     expect(all.filter((text, at) => text === all[at - 1])).toEqual([]);

@@ -82,7 +82,7 @@ it.skipIf(!SmallDisk.isPossible())(
     closeSync(log);
     volume.fill();
     await until("a line is lost", async () => {
-      // The node logs each SIGHUP.
+      // SIGHUP makes the node write a log line.
       node.process.kill("SIGHUP");
       return (await node.lostLines()) > 0;
     });
@@ -114,7 +114,7 @@ it.skipIf(!FreezableDisk.isPossible())(
     volume.freeze();
     onTestFinished(() => volume.thaw());
     node.process.kill("SIGHUP");
-    // The node logs the signal before or between these replies.
+    // The node tries to log the SIGHUP before or between these writes, so they would hang if logging blocked.
     for (const value of ["1", "2", "3"])
       expect(await call(node.port, "SET", "k", value)).toBe("OK");
     volume.thaw();
@@ -142,7 +142,8 @@ it("`ferrite dev` keeps running after its stdout and stderr are closed", async (
     },
     ["ignore", "pipe", "pipe"],
   );
-  // After its startup banner, `ferrite dev` prints the warnings of its node.
+  // After its startup banner, `ferrite dev` prints only its node's warnings. The HTTP request below provokes one after the pipes
+  // are closed.
   let printed = "";
   dev.process.stdout!.on("data", (bytes: Buffer) => (printed += bytes.toString()));
   await until("the cluster is announced", () => printed.includes("Ctrl-C stops it"));

@@ -1,4 +1,4 @@
-/** A Raft log that is far larger than the log cache, on encrypted disks. */
+/** Tests a Raft log that is far larger than its in-memory cache, so that entries must be read back from the encrypted disks. */
 import { randomBytes } from "node:crypto";
 import { expect, it, onTestFinished } from "vitest";
 import { TestCluster } from "./harness/cluster.ts";

@@ -26,7 +26,7 @@ afterAll(async () => {
   await cluster?.close();
 });
 
-/** `ferrite member <words>` against one node. */
+/** Runs `ferrite member <words>` against the given node. */
 function member(node: number, ...words: readonly string[]): Promise<ProgramResult> {
   const [command = "", ...rest] = words;
   const to = ["--host", "127.0.0.1", "--port", String(cluster.nodes[node].port)];
@@ -92,7 +92,7 @@ async function remove(asked: number, index: number): Promise<void> {
 
 describe("a cluster under load", () => {
   it(
-    "refuses invalid membership changes with the reason",
+    "refuses invalid membership changes, and says why",
     async () => {
       const unknown = await member(0, "remove", "nobody");
       expect(unknown.exitCode).toBe(1);

@@ -6,7 +6,7 @@ import { TestCluster, until } from "./harness/cluster.ts";
 
 const OPEN_FILES_MAX = 256;
 const VALUE = "x".repeat(50_000);
-/** Enough to fill several log segments. */
+/** The number of writes. They fill several Raft log segments, so the node must create new files. */
 const WRITES = 100;
 
 let cluster: TestCluster;
@@ -19,7 +19,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-it("caps maxclients according to the open file limit, as Redis does", async () => {
+it("a node caps maxclients according to the open file limit, as Redis does", async () => {
   const [, text] = (await cluster.call(0, "CONFIG", "GET", "maxclients")) as [string, string];
   const maxClients = Number(text);
   expect(maxClients).toBeGreaterThan(50);
@@ -35,13 +35,13 @@ it("caps maxclients according to the open file limit, as Redis does", async () =
   expect(await cluster.call(0, "CONFIG", "SET", "maxclients", String(maxClients))).toBe("OK");
 });
 
-it("still creates log segments after HTTP connections have used up all file descriptors", async () => {
+it("a node still creates Raft log segments after HTTP connections have used up all file descriptors", async () => {
   const client = await cluster.client(0);
   const { httpPort } = cluster.nodes[0];
   const idle: Socket[] = [];
   try {
     for (let at = 0; at < OPEN_FILES_MAX; at++) {
-      // The node closes connections beyond the limit at once.
+      // Ignore socket errors, because the node closes connections at once when it has no file descriptor left.
       idle.push(connect(httpPort, "127.0.0.1").on("error", () => undefined));
     }
     const descriptors = `/proc/${cluster.pid(0)}/fd`;

@@ -16,8 +16,8 @@ const VALUE = "x".repeat(1000);
 /** These are more writes than the proposal queue holds. */
 const FLOOD_WRITES = 3000;
 /**
- * A single client would be throttled. Each client may always have some writes in flight, and with this many clients those fill the
- * queue.
+ * The flood needs many clients, because a single one would be throttled before the queue is full. Each client may always have a few
+ * writes in flight, and with this many clients those writes fill the queue.
  */
 const FLOOD_CLIENTS = 30;
 
@@ -25,11 +25,14 @@ const FLOOD_CLIENTS = 30;
 const SUSPENDED_NODE = 2;
 const HOUR_SECONDS = 3600;
 const STALENESS_MS = 100_000;
-/** Well below STALENESS_MS, and longer than libfaketime needs to notice a change. */
+/**
+ * The time that the node may take to notice a suspension. It is well below STALENESS_MS, and longer than libfaketime needs to pick
+ * up a clock change.
+ */
 const NOTICE_MS = 60_000;
 /** After a clock step, the node must reconfirm its ACL state within this time. */
 const RENEWAL_MS_MAX = 1000;
-/** The number of clock steps to try, since a busy machine may miss that deadline. */
+/** The number of clock steps to try, because on a busy machine the node may miss RENEWAL_MS_MAX. */
 const ATTEMPTS_MAX = 10;
 
 const files = mkdtempSync(join(tmpdir(), "ferrite-sleeping-machine-"));
@@ -104,7 +107,7 @@ it("a paused leader serves no stale linearizable read after it resumes, and its 
   }
 });
 
-it("while the followers are paused, writes beyond proposal-queue-bytes are refused, and the queued ones commit afterwards", async () => {
+it("while the followers are paused, the leader refuses writes beyond proposal-queue-bytes, and commits the queued writes once they resume", async () => {
   const leader = await cluster.leader();
   const others = NODES.filter((node) => node !== leader);
   const clients = await Promise.all(
@@ -141,8 +144,11 @@ it("while the followers are paused, writes beyond proposal-queue-bytes are refus
   for (const each of clients) each.close();
 });
 
-describe.skipIf(machine === null)("a machine", () => {
-  /** Steps the wall clock, and sends requests until the ACL state must have been reconfirmed. Returns false if any was refused. */
+describe.skipIf(machine === null)("a node on a machine", () => {
+  /**
+   * Steps the wall clock, then keeps sending requests until the node's deadline for reconfirming its ACL state has passed. Returns
+   * false if any request was refused.
+   */
   async function isServedAllTheTime(client: RespClient): Promise<boolean> {
     const logged = cluster.log(SUSPENDED_NODE).length;
     machine!.setWallClock(HOUR_SECONDS);
@@ -176,7 +182,7 @@ describe.skipIf(machine === null)("a machine", () => {
     const client = await cluster.client(SUSPENDED_NODE);
     expect(await client.call("SET", "before", "sleep")).toBe("OK");
     const others = NODES.filter((node) => node !== SUSPENDED_NODE);
-    // With the other nodes paused, the node cannot learn what changed during the suspension.
+    // With the other nodes paused, the suspended node cannot learn which ACL changes it has missed.
     for (const node of others) pauseNode(node);
     machine!.suspend(HOUR_SECONDS);
     await until(

@@ -8,11 +8,14 @@ import { Load } from "./load/load.ts";
 const WARM_WRITES = 32;
 /** Long enough for a new client to connect during the delay, even on a slow machine. */
 const SHUTDOWN_DELAY_MS = 6000;
-/** Timers have a coarse resolution of whole milliseconds. */
+/** The tolerance for timing checks, because timers have a resolution of whole milliseconds. */
 const TIMER_SLACK_MS = 10;
 /** A client's think time between two requests. */
 const THINK_TIME_MS = 5;
-/** Event loop ticks until a close is seen: one reads the last bytes, one the end of the stream, and one emits the event. */
+/**
+ * The number of event loop ticks until a client sees that its connection has closed: one reads the last bytes, one reads the end of
+ * the stream, and one emits the event.
+ */
 const TICKS_TO_SEE_A_CLOSE = 3;
 
 let cluster: TestCluster;
@@ -46,8 +49,9 @@ it("a rolling restart causes no error for clients of the other nodes (O10)", asy
 });
 
 /**
- * Increments a key until the node closes the connection, and returns the last count. Rejects if a request gets no reply. Like a real
- * client, it checks the connection before each request: the node also closes idle connections, and this process may have stalled.
+ * Increments a key until the node closes the connection, and returns the last count. Rejects if a request gets no reply. Like a
+ * real client, it checks the connection before each request, because the node may have closed it while this process was idle or
+ * stalled.
  */
 async function countUntilClosed(client: RespClient, key: string) {
   for (let count = 0; ; count++) {
@@ -62,7 +66,7 @@ function nextTurn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
-it("a stopping node first reports not ready, serves for shutdown-delay-ms, and closes its clients between requests (O10)", async () => {
+it("a stopping node first fails /readyz, keeps serving for shutdown-delay-ms, and then closes connections only between requests (O10)", async () => {
   const leader = await cluster.leader();
   await cluster.end(leader, "SIGTERM");
   cluster.spawn(leader, { "shutdown-delay-ms": String(SHUTDOWN_DELAY_MS) });
@@ -75,7 +79,7 @@ it("a stopping node first reports not ready, serves for shutdown-delay-ms, and c
   await until("the node is not ready", async () => {
     return (await fetch(`http://127.0.0.1:${httpPort}/readyz`)).status === 503;
   });
-  // A new client is still served.
+  // A new client is still served during the shutdown delay.
   expect(await cluster.call(leader, "SET", "late", "served")).toBe("OK");
   expect(await end).toBe(0);
   expect(performance.now() - stoppedAtMs).toBeGreaterThan(SHUTDOWN_DELAY_MS);
@@ -84,14 +88,14 @@ it("a stopping node first reports not ready, serves for shutdown-delay-ms, and c
   for (const [at, { count, closedAtMs }] of counts.entries()) {
     expect(count).toBeGreaterThan(0);
     expect(closedAtMs - stoppedAtMs).toBeGreaterThan(SHUTDOWN_DELAY_MS - TIMER_SLACK_MS);
-    // Reads with a write command, which cannot be stale.
+    // INCRBY 0 reads the counter through the Raft log, so the result cannot be stale.
     expect(await cluster.call(other.index, "INCRBY", `own:${at}`, "0")).toBe(count);
   }
   cluster.spawn(leader);
   await cluster.ready(leader);
 });
 
-it("SHUTDOWN transfers leadership, and exits with status 0 (O10)", async () => {
+it("a leader that receives SHUTDOWN exits with status 0, and clients of another node see no error (O10)", async () => {
   const index = ((await cluster.leader()) + 1) % cluster.nodes.length;
   const other = (index + 1) % cluster.nodes.length;
   await cluster.end(index, "SIGTERM");

@@ -28,7 +28,10 @@ async function isReady(node: number): Promise<boolean> {
   return (await fetch(`http://127.0.0.1:${cluster.nodes[node].httpPort}/readyz`)).status === 200;
 }
 
-/** Collects replies to PING until one matches `last`. Each must agree with /readyz, if that is the same before and after it. */
+/**
+ * Sends PING until a reply matches `last`, and returns all replies. Whenever /readyz gives the same result just before and after a
+ * PING, the reply must agree with that result.
+ */
 async function pings(node: number, last: RegExp): Promise<string[]> {
   const client = await cluster.client(node);
   const seen: string[] = [];
@@ -43,7 +46,7 @@ async function pings(node: number, last: RegExp): Promise<string[]> {
   return seen;
 }
 
-it("a starting node replies LOADING to PING until it serves", async () => {
+it("a starting node replies LOADING to PING until it is ready to serve requests", async () => {
   expect(await cluster.call(0, "SET", "k", "v")).toBe("OK");
   await Promise.all(NODES.map((node) => cluster.end(node, "SIGKILL")));
   cluster.spawn(0);
@@ -57,7 +60,7 @@ it("a starting node replies LOADING to PING until it serves", async () => {
   for (const node of [1, 2]) cluster.spawn(node);
   const seen = await pings(0, /^PONG$/);
   expect(await textOf(client, "GET", "k")).toBe("v");
-  // There may be no LOADING reply if this process stalled until the other nodes had started.
+  // Every reply before PONG must be LOADING. There may be none, if this process stalled until the other nodes had started.
   expect(seen.slice(0, -1).filter((text) => text !== LOADING)).toEqual([]);
   report(`${seen.length - 1} times LOADING, then PONG, and the next read was answered`);
   client.close();

@@ -23,7 +23,7 @@ beforeAll(async () => {
 afterAll(() => cluster?.close());
 
 it.skipIf(missingRedis() !== null)(
-  "sends redis-cli an RDB file, and requires the same permissions as an export",
+  "a follower sends an RDB file to `redis-cli --rdb`, but only for a user with the permissions for an export",
   async () => {
     const folder = mkdtempSync(join(tmpdir(), "ferrite-rdb-"));
     onTestFinished(() => rmSync(folder, { recursive: true }));
@@ -60,7 +60,7 @@ it.skipIf(missingRedis() !== null)(
   },
 );
 
-it("turns keyspace events on for all nodes, also after a restart", async () => {
+it("CONFIG SET notify-keyspace-events on one follower enables keyspace events on another, even after that node restarts", async () => {
   expect(await call("CONFIG SET notify-keyspace-events AEn set-max-listpack-entries 4")).toBe("OK");
   await cluster.caughtUp();
   await cluster.call(there, "SAVE");

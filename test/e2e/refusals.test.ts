@@ -41,7 +41,7 @@ async function startedNode(settings: Readonly<Record<string, string>> = {}): Pro
   return cluster;
 }
 
-/** Runs `ferrite start` with a node's settings until it exits. */
+/** Runs `ferrite start` with a node's settings, and waits until the process exits. */
 function start(
   cluster: TestCluster,
   index: number,
@@ -61,7 +61,7 @@ function expectRefusal(result: ProgramResult, ...patterns: readonly RegExp[]): v
   for (const pattern of patterns) expect(lines[0]).toMatch(pattern);
 }
 
-/** Every file below a directory with its bytes. */
+/** Returns the contents of every file below a directory, by path. */
 function contents(below: string): Map<string, string> {
   const files = new Map<string, string>();
   for (const entry of readdirSync(below, { recursive: true, withFileTypes: true })) {
@@ -115,7 +115,7 @@ describe("a node with wrong certificates", () => {
     expectRefusal(result, /node1\.crt/, /does not chain to a trusted CA/, /peer-tls-ca-cert-file/);
   });
 
-  it("refuses a certificate for another node name, and names both", async () => {
+  it("refuses a certificate that was issued for another node, and gives both node names", async () => {
     const cluster = await TestCluster.prepare();
     clusters.push(cluster);
     const flags = cluster.flags(1).join(" ");
@@ -159,7 +159,7 @@ describe("a node whose ports are in use", () => {
 });
 
 describe("a node's data directory", () => {
-  it("is refused while another node uses it, and that node keeps serving", async () => {
+  it("is refused to a second node while the first uses it, and the first node keeps serving", async () => {
     const cluster = await startedNode();
     const pid = cluster.pid(0);
     const result = await start(cluster, 0, { port: "0", "http-port": "no" });
@@ -187,7 +187,7 @@ describe("a node's data directory", () => {
     );
   });
 
-  it("is refused when the log in it belongs to another cluster, and nothing is deleted", async () => {
+  it("is refused if its Raft log belongs to another cluster, and nothing is deleted", async () => {
     const first = await startedNode();
     const second = await startedNode();
     await ended(first);
@@ -231,8 +231,8 @@ describe("a node's data directory", () => {
   });
 });
 
-describe("a node with a corrupt log", () => {
-  it("names the file and offset of a corrupt older record, and deletes nothing", async () => {
+describe("a node with a corrupt Raft log", () => {
+  it("refuses to start if an older record is corrupt, names the file and offset, and deletes nothing", async () => {
     const cluster = await startedNode({ "log-segment-bytes": "1mb" });
     for (let at = 0; at < 200; at++) await cluster.call(0, "SET", `k${at}`, `value-${at}-value`);
     await ended(cluster);
@@ -276,7 +276,7 @@ describe("a node with a corrupt log", () => {
 });
 
 describe("a single-node cluster", () => {
-  it("needs no settings but free ports: it starts, writes, and survives kill -9", async () => {
+  it("starts, accepts writes and survives kill -9 with no settings other than its ports", async () => {
     const home = join(directory, "no-settings");
     mkdirSync(home);
     const cluster = await oneNode();
@@ -292,7 +292,7 @@ describe("a single-node cluster", () => {
   });
 });
 
-/** Returns the log file that contains a text, and its offset. */
+/** Returns the path of the Raft log file that contains `text`, and the offset of the text in that file. */
 function findInLog(log: string, text: string): [path: string, offset: number] {
   for (const name of readdirSync(log)) {
     const path = join(log, name);

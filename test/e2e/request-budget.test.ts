@@ -47,7 +47,7 @@ afterEach(async () => {
 });
 afterAll(() => cluster?.close());
 
-it("applies one work limit to the reads and writes of all nodes", async () => {
+it("request-work-limit applies to reads, writes and scripts, and one CONFIG SET changes it on all nodes", async () => {
   expect(await call("CONFIG", "SET", "request-work-limit", "2")).toBe("OK");
   await cluster.caughtUp();
   for (const index of [0, 1, 2]) {
@@ -67,7 +67,7 @@ it("applies one work limit to the reads and writes of all nodes", async () => {
   );
 });
 
-it("a low lua-time-limit in the configuration file does not lower the work limit", async () => {
+it("a low lua-time-limit in the configuration file does not lower request-work-limit", async () => {
   expect(await call("CONFIG", "GET", "lua-time-limit")).toEqual(["lua-time-limit", "20"]);
   const script = "for i = 1, 20000 do redis.call('INCR', 'n') end return redis.call('GET', 'n')";
   expect(await call("EVAL", script, "0")).toBe("20000");
@@ -78,16 +78,19 @@ it("a low lua-time-limit in the configuration file does not lower the work limit
 it.each([
   ["many writes", ["INCR n", ...times(2000, "SUNIONSTORE t s")]],
   [
-    "writes that read a key which it has just created",
+    "writes that read a key created earlier in the transaction",
     ["INCR n", "COPY s t", ...times(2000, "SUNIONSTORE u t")],
   ],
   ["writes after SELECT", ["INCR n", "SELECT 1", "SELECT 0", ...times(2000, "SUNIONSTORE t s")]],
   ["reads between writes", ["INCR n", ...times(2000, "SUNION s s")]],
   ["reads alone", times(2000, "SUNION s s")],
-  ["memory", ["INCR n", "SETRANGE t 150000000 x", "SETRANGE u 150000000 x"]],
-])("refuses an entire transaction that exceeds the work limit with %s", async (_, lines) => {
-  // Lowers the limit, because a transaction runs until it reaches the limit, and the default would stall nodes on a busy machine
-  // for too long.
+  [
+    "writes that need too much memory",
+    ["INCR n", "SETRANGE t 150000000 x", "SETRANGE u 150000000 x"],
+  ],
+])("a transaction whose estimated cost is too high is refused as a whole: %s", async (_, lines) => {
+  // Lower the limit, because a transaction runs until it reaches the limit, and with the default the nodes would stall for too long
+  // on a busy machine.
   await call("CONFIG", "SET", "request-work-limit", "300");
   expect(await transaction(...lines)).toMatchObject(
     error(/^EXECABORT .* its estimate is at least/),
@@ -95,7 +98,7 @@ it.each([
   expect(await call("EXISTS", "n", "t", "u")).toBe(0);
 });
 
-it("rolls back a transaction that exceeds the work limit only at run time", async () => {
+it("a transaction that exceeds request-work-limit only once it runs is rolled back", async () => {
   await call("COPY", "s", "t");
   await call("CONFIG", "SET", "request-work-limit", "20");
   expect(await transaction("RENAME t u", ...times(100, "SUNIONSTORE t u"), "INCR n")).toMatchObject(
@@ -104,7 +107,7 @@ it("rolls back a transaction that exceeds the work limit only at run time", asyn
   expect([await call("SCARD", "t"), await call("EXISTS", "u", "n")]).toEqual([5000, 0]);
 });
 
-it("refuses a reply that does not fit in memory, and keeps the connection", async () => {
+it("a command whose reply does not fit in memory is refused, and the connection stays open", async () => {
   await call("SETRANGE", "t", "8000000", "x");
   const client = await cluster.client(follower);
   const replies = await Promise.all(
@@ -114,7 +117,7 @@ it("refuses a reply that does not fit in memory, and keeps the connection", asyn
   expect(replies).toMatchObject(["PONG", error(/^OOM .*raise maxmemory/), "PONG"]);
 });
 
-it("lets a script scan and delete a large prefix with the default settings", async () => {
+it("the default limits let one script scan and delete at least 100,000 keys", async () => {
   const count = atDepth(100_000, 500_000);
   for (let first = 0; first < count; first += 100_000) {
     expect(

@@ -1,6 +1,6 @@
 /**
- * Repeatedly kills all nodes at once under load: every acknowledged write must be on disk (R40, R43). Unsynced writes survive a process
- * kill in the page cache, so the simulator checks that fsync precedes the acknowledgement.
+ * Repeatedly kills all nodes at once under load, and checks that every acknowledged write survives (R40, R43). This cannot detect a
+ * missing fsync, because the page cache outlives a killed process; the simulator checks that fsync precedes the acknowledgement.
  */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { TestCluster, report } from "./harness/cluster.ts";
@@ -15,7 +15,7 @@ const NODES = [0, 1, 2];
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  // Small enough that kills coincide with segment rollovers and snapshots.
+  // These sizes are small, so that some kills happen during a log segment rollover or a snapshot.
   cluster = await TestCluster.start({
     settings: {
       "log-segment-bytes": "1mb",
@@ -29,7 +29,7 @@ afterAll(async () => {
 });
 
 it(
-  "keeps every acknowledged write, and applies no refused write, through 20 kills of all three nodes (R40, R43)",
+  "a cluster keeps every acknowledged write, and applies no refused write, through 20 kills of all three nodes (R40, R43)",
   async () => {
     const load = new Load(cluster, { name: "restarts", nodes: NODES });
     for (let round = 0; round < ROUNDS; round++) {

@@ -39,7 +39,7 @@ function script(lines: readonly string[], end = ""): string {
   return `EVAL ${calls.join("")}${end} 0`;
 }
 
-/** The payloads of the next messages. */
+/** Waits for the subscriber's next `count` messages, and returns their payloads. */
 async function messages(subscriber: RespClient, count: number): Promise<RespValue[]> {
   const received = await Promise.all(Array.from({ length: count }, () => subscriber.next()));
   return received.map((message) => (message as RespValue[])[2]);
@@ -50,24 +50,27 @@ const KINDS = {
     ask(client, script(lines, aborts ? "redis.abort('no')" : "")),
   transaction: (client: RespClient, lines: string[], aborts = false) =>
     transact(client, ...lines, ...(aborts ? [ABORT] : [])),
-  // If a transaction contains SELECT, the client's node first does a dry run of it.
-  "rehearsed transaction": (client: RespClient, lines: string[], aborts = false) =>
+  // SELECT triggers another code path: the client's node first does a dry run of the transaction.
+  "transaction with SELECT": (client: RespClient, lines: string[], aborts = false) =>
     transact(client, "SELECT 0", ...lines, ...(aborts ? [ABORT] : [])),
 };
 const eachKind = it.each(Object.entries(KINDS));
 
-eachKind("sends events and messages in order, and none for an aborted %s", async (_, run) => {
-  const [client, near, far] = await Promise.all([0, 0, 1].map(connect));
-  await ask(near, "SUBSCRIBE __keyevent@0__:set");
-  for (const subscriber of [near, far]) await ask(subscriber, "SUBSCRIBE news");
-  await ask(far, "SUBSCRIBE __keyevent@0__:set");
-  const [nearby, distant] = [messages(near, 5), messages(far, 4)];
-  expect(await run(client, ["SET x 1", "PUBLISH news y"], true)).toMatchObject(UNDONE);
-  await run(client, ["SET a 1", "PUBLISH news b", "SET c 1", "PUBLISH news d"]);
-  expect(new Set(await distant)).toEqual(new Set(["a", "b", "c", "d"]));
-  await ask(client, "SET e 1");
-  expect(await nearby).toEqual(["a", "b", "c", "d", "e"]);
-});
+eachKind(
+  "a %s sends its keyspace events and messages in order, and sends none if it aborts",
+  async (_, run) => {
+    const [client, near, far] = await Promise.all([0, 0, 1].map(connect));
+    await ask(near, "SUBSCRIBE __keyevent@0__:set");
+    for (const subscriber of [near, far]) await ask(subscriber, "SUBSCRIBE news");
+    await ask(far, "SUBSCRIBE __keyevent@0__:set");
+    const [nearby, distant] = [messages(near, 5), messages(far, 4)];
+    expect(await run(client, ["SET x 1", "PUBLISH news y"], true)).toMatchObject(UNDONE);
+    await run(client, ["SET a 1", "PUBLISH news b", "SET c 1", "PUBLISH news d"]);
+    expect(new Set(await distant)).toEqual(new Set(["a", "b", "c", "d"]));
+    await ask(client, "SET e 1");
+    expect(await nearby).toEqual(["a", "b", "c", "d", "e"]);
+  },
+);
 
 /** Returns a client with tracking, and the connection that receives its invalidations. */
 async function tracked(node: number, options = ""): Promise<[RespClient, RespClient]> {
@@ -78,7 +81,7 @@ async function tracked(node: number, options = ""): Promise<[RespClient, RespCli
   return [reader, receiver];
 }
 
-eachKind("sends no invalidation for an aborted %s", async (_, run) => {
+eachKind("an aborted %s sends no invalidation to tracking clients", async (_, run) => {
   const [reader, receiver] = await tracked(0);
   const client = await connect(0);
   await ask(reader, "MGET a b");
@@ -100,14 +103,14 @@ it.each([
   expect(await invalidated).toEqual([["a"]]);
 });
 
-eachKind("keeps another client's WATCH valid after an aborted %s", async (_, run) => {
+eachKind("an aborted %s leaves another client's WATCH valid", async (_, run) => {
   const [client, ...watchers] = await Promise.all([0, 0, 1].map(connect));
   for (const watcher of watchers) await ask(watcher, "WATCH k");
   expect(await run(client, ["SET k 1", "FLUSHALL"], true)).toMatchObject(UNDONE);
   for (const watcher of watchers) expect(await transact(watcher, "SET other 1")).toEqual(["OK"]);
 });
 
-eachKind("serves no blocked client from an aborted %s", async (_, run) => {
+eachKind("an aborted %s wakes no blocked client", async (_, run) => {
   const [client, popper, reader] = await Promise.all([0, 1, 0].map(connect));
   const served = Promise.all([ask(popper, "BLPOP l 0"), ask(reader, "XREAD BLOCK 0 STREAMS s 0")]);
   for (const node of [0, 1]) {
@@ -130,7 +133,7 @@ it("SELECT and CLIENT SETNAME in a transaction take effect only if the transacti
   expect(await ask(client, "CLIENT INFO")).toMatch(/ name=changed .* db=3 /);
 });
 
-it("rolls back a transaction on all nodes if a read-only script aborts it", async () => {
+it("a transaction is rolled back on all nodes if a read-only script in it calls redis.abort", async () => {
   const client = await connect(1);
   expect(await transact(client, "INCR n", "EVAL_RO redis.abort('no') 0")).toMatchObject(UNDONE);
   for (const node of [0, 1, 2]) expect(await cluster.call(node, "GET", "n")).toBeNull();

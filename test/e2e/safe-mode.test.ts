@@ -1,4 +1,7 @@
-/** Tests safe mode with a command that crashes a real node. `test/promises/releases/crash-loop.test.ts` covers a command that hangs. */
+/**
+ * Tests safe mode, which a node enters when replaying a logged command keeps crashing it.
+ * `test/promises/releases/crash-loop.test.ts` covers a command that hangs instead.
+ */
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
@@ -20,7 +23,10 @@ beforeEach(async () => {
 });
 afterEach(() => cluster.close());
 
-/** Crashes the node until it enters safe mode, and returns the log position of the fatal command. */
+/**
+ * Sends a command that crashes the node, and restarts the node until it enters safe mode. Returns the command's position in the
+ * Raft log.
+ */
 async function crashUntilSafeMode(settings: Record<string, string> = {}): Promise<string> {
   await expect(
     cluster.call(0, "EVAL", "return redis.sha1hex('fatal')", "0"),

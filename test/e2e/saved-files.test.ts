@@ -72,7 +72,7 @@ function ferrite(...words: readonly string[]): Promise<ProgramResult> {
   return runProgram(process.execPath, [FERRITE, ...words]);
 }
 
-it("serves with files saved on Windows, and reopens its data after Notepad has saved the encryption key", async () => {
+it("a node works with certificate, key and ACL files saved on Windows, and still decrypts its data after Notepad has re-saved the encryption key", async () => {
   const settings = await writeSettings();
   cluster.spawn(0, settings);
   await cluster.ready(0);

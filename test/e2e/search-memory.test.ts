@@ -4,7 +4,7 @@ import { TestCluster, until } from "./harness/cluster.ts";
 
 const DOCUMENTS = 4000;
 
-it("index memory is reported, can make writes exceed maxmemory and be refused, and causes no more eviction than needed", async () => {
+it("a search index's memory is reported and counts towards maxmemory, so it can cause OOM errors, or the eviction of less than half of the keys", async () => {
   const cluster = await TestCluster.start({ nodes: 1 });
   onTestFinished(() => cluster.close());
   await cluster.newestLevel();

@@ -1,10 +1,13 @@
-/** Search indexes on three real nodes: what a client sees of its writes and permissions, and what survives a snapshot and a crash. */
+/**
+ * Tests search indexes on three real nodes: whether a search sees the client's own writes, respects its permissions, and survives a
+ * snapshot and a crash.
+ */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { TestCluster, until } from "./harness/cluster.ts";
 import { RespError } from "./harness/resp-client.ts";
 
 const NODES = [0, 1, 2];
-/** With this many documents and dimensions, the index is built on the vector thread. */
+/** With this many documents and dimensions, the vector index is built on a worker thread instead of the main thread. */
 const DOCUMENTS = 1500;
 const DIMENSIONS = 768;
 
@@ -45,7 +48,7 @@ it("A search sees earlier writes and no later ones, in a pipeline and in a trans
   client.close();
 });
 
-it("JSON commands run in a transaction, and a change of a watched document aborts it", async () => {
+it("JSON commands run in a transaction, and a change to a watched document aborts the transaction", async () => {
   const client = await cluster.client(await follower());
   const increment = [
     ["MULTI"],
@@ -67,7 +70,7 @@ it("A search returns and counts only the keys that the user may read", async () 
   for (const owner of ["ann", "bob", "eve"])
     await client.call("HSET", `note:${owner}`, "topic", "b");
   const setUser = (...rules: string[]) => cluster.call(node, "ACL", "SETUSER", "ann", ...rules);
-  // The selector allows the key, but not for FT.SEARCH.
+  // The selector in parentheses allows note:eve only for GET, so FT.SEARCH must not return that key.
   await setUser(
     "on",
     ">a-long-password",
@@ -91,7 +94,7 @@ it("A search returns and counts only the keys that the user may read", async () 
   client.close();
 });
 
-it("No reply depends on documents that the user may not read", async () => {
+it("Search scores and index information do not depend on documents that the user may not read", async () => {
   const admin = await cluster.client(await follower());
   const tenant = await cluster.client(await follower());
   const run = (client: typeof admin, line: string) => client.call(...line.split(" "));
@@ -133,7 +136,7 @@ it("No reply depends on documents that the user may not read", async () => {
   for (const client of [admin, tenant]) client.close();
 });
 
-it("Every node rebuilds an index after a received snapshot and after a crash", async () => {
+it("A node rebuilds its search indexes after it receives a snapshot, and all nodes do so after a crash", async () => {
   const vectorOf = (n: number): number[] =>
     Array.from({ length: DIMENSIONS }, (_, at) =>
       Math.round(99 * Math.sin((at + 1) * (n + 1) ** 1.5)),
@@ -165,7 +168,8 @@ it("Every node rebuilds an index after a received snapshot and after a crash", a
   const client = await cluster.client((away + 1) % NODES.length);
   const create = `FT.CREATE items ON JSON PREFIX 1 item: SCHEMA $.n AS n NUMERIC $.v AS v VECTOR HNSW 6 TYPE FLOAT32 DIM ${DIMENSIONS} DISTANCE_METRIC COSINE`;
   expect(await client.call(...create.split(" "))).toBe("OK");
-  // For an absent follower, the leader retains a log as large as a snapshot. The documents are written three times to exceed that.
+  // The stopped follower must need a snapshot. The leader keeps up to a snapshot's size of Raft log for it, so the documents are
+  // written three times to exceed that size.
   for (let written = 0; written < 3 * DOCUMENTS; written += 50) {
     const n = written % DOCUMENTS;
     const writes = Array.from({ length: 50 }, (_, at) => [

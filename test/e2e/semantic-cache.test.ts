@@ -64,7 +64,7 @@ async function everywhere(what: string, hit: boolean, fields: Fields): Promise<v
   await until(what, async () => (await hits(fields)).every((said) => said === hit));
 }
 
-it("the next query on another node finds an inserted entry, and misses a removed one", async () => {
+it("a query on another node immediately finds a newly inserted entry, and immediately misses a removed one", async () => {
   const namespace = { model_id: "in-turn", threshold: 0.9 };
   const isFound = async (node: number): Promise<unknown> =>
     (await ask(node, "POST /query", namespace))[1]["hit"];
@@ -78,7 +78,8 @@ it("the next query on another node finds an inserted entry, and misses a removed
     const before = await isFound(reader);
     await ask(writer, round < 30 ? `DELETE /entry/${id}` : "POST /admin/invalidate", namespace);
     const after = await isFound(reader);
-    // A node waits at most this long for the other nodes to apply a change, so slower rounds are not checked.
+    // A node waits at most CATCH_UP_MS_MAX for the other nodes to apply a change before it replies. An iteration that took longer
+    // has no such guarantee, so it is not checked.
     if (performance.now() - sinceMs >= CATCH_UP_MS_MAX) continue;
     checked++;
     if (before !== true) wrong.push(`missed in round ${round}`);
@@ -100,7 +101,7 @@ it("an entry is found on every node, and a delete through any node removes it fr
   expect(await ask(0, `DELETE /entry/${id}`)).toEqual([404, { error: "entry not found" }]);
 });
 
-it("the port set by answers-port serves ferrocache clients in ferrocache's response formats", async () => {
+it("the port set by `answers-port` serves health, statistics and metrics in the formats of ferrocache, the cache server that it emulates", async () => {
   const get = async (path: string): Promise<unknown> => {
     const headers = { authorization: `Bearer ${ROOT}` };
     const answer = await fetch(`http://127.0.0.1:${ferrocachePort}${path}`, { headers });
@@ -127,7 +128,7 @@ it("an invalidation deletes the matching entries on all nodes, whichever node in
   await everywhere("they are gone", false, namespace);
 });
 
-it("when all nodes create a namespace at once with different dimensions, exactly one insert succeeds", async () => {
+it("when three nodes concurrently insert the first entry of a namespace with different embedding dimensions, exactly one insert succeeds", async () => {
   for (let round = 0; round < 5; round++) {
     const namespace = { cache_scope: `begun ${round}`, response: "yes", query_text: "is it?" };
     const inserts = NODES.map((node) =>
@@ -141,7 +142,7 @@ it("when all nodes create a namespace at once with different dimensions, exactly
   }
 });
 
-it("accepts all concurrent inserts into a namespace whose entries expire immediately", async () => {
+it("all concurrent inserts into a namespace succeed even if its entries expire immediately", async () => {
   const clients = Array.from({ length: 48 }, async (_, client) => {
     for (let count = 0; count < 4; count++) {
       await insert(client % NODES.length, { cache_scope: "brief", ttl_seconds: 0 });
@@ -173,7 +174,7 @@ it("an expired entry disappears on all nodes", async () => {
   await everywhere("it has expired", false, namespace);
 });
 
-it("a user can query only the scope that its ACL rules allow, on every node", async () => {
+it("a user can query only the cache scope that its ACL rules allow, on every node", async () => {
   await cluster.call(0, "ACL", "SETUSER", "shop", "on", "%R~answer:m:shop:*", "+get");
   await insert(1, { cache_scope: "shop", response: "for the shop" });
   await insert(1, { cache_scope: "bank", response: "for the bank" });

@@ -10,7 +10,10 @@ afterEach(async () => {
   await Promise.all(clusters.splice(0).map((cluster) => cluster.close()));
 });
 
-/** The forms that empty variables take in a shell, a compose file and an env file. */
+/**
+ * Environment variables that are meant to be empty, in the forms that they take in a shell, a Compose file and an env file with
+ * Windows line endings.
+ */
 const EMPTY = { FERRITE_REQUIREPASS: "", FERRITE_DIR: '""', FERRITE_TLS_CERT_FILE: "\r" };
 
 async function oneNode(): Promise<TestCluster> {
@@ -61,7 +64,7 @@ describe("a configuration file", () => {
     again.close();
   });
 
-  it("whose aclfile is missing prevents the start", async () => {
+  it("that names a missing aclfile prevents the node from starting", async () => {
     const cluster = await oneNode();
     const path = join(cluster.directory, "redis.conf");
     writeFileSync(path, `${ports(cluster)}dir data\r\naclfile users.acl\r\n`);

@@ -1,14 +1,17 @@
-/** CLI commands that print more than a pipe holds to a slow reader, as in `ferrite audit search | less`. */
+/** Tests CLI commands whose output exceeds the pipe buffer while the reader is slow, as in `ferrite audit search | less`. */
 import { spawn, type ChildProcessWithoutNullStreams } from "node:child_process";
 import { once } from "node:events";
 import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
 import { FERRITE, TestCluster, pause, until } from "./harness/cluster.ts";
 
-/** With their long rules, these users take several times the capacity of a pipe. */
+/** With their long rules, this many users produce several times more output than a pipe can buffer. */
 const USERS = 400;
 const RULES = ["a", "b", "c"].map((letter) => `~${letter.repeat(1000)}`);
-/** A command that did not wait for its reader would have exited by then, unless the machine is very busy. */
+/**
+ * How long the reader waits before it reads. A command that did not wait for its reader would have exited by then, unless the
+ * machine is very busy.
+ */
 const READER_PAUSE_MS = 500;
 
 let cluster: TestCluster;
@@ -35,7 +38,7 @@ const hasExited = (child: ChildProcessWithoutNullStreams): boolean =>
   child.exitCode !== null || child.signalCode !== null;
 
 it.each(["audit search --action acl.setuser --json", "user list --json"])(
-  "%s exits only after all of its output is written",
+  "`ferrite %s` exits only after all of its output has been written",
   async (line) => {
     const child = await unread(line);
     const names = (await text(child.stdout)).match(/user\d+/g);
@@ -52,9 +55,10 @@ it("a command exits silently when its reader closes the pipe", async () => {
   await until("the command has exited", () => hasExited(child));
 });
 
-it("repeated signals terminate a command that is blocked on its output, even if the first only cancels its work", async () => {
+it("repeated SIGTERMs terminate a command that is blocked on its output, even though the first one only asks it to stop", async () => {
   const child = await unread(`audit tail --follow --json --lines ${USERS}`);
   await until("the command has exited", () => !child.kill("SIGTERM") || hasExited(child));
-  // On a busy machine, the first signal may arrive before the handler is installed.
+  // On a busy machine, the first signal may arrive before the handler is installed. The signal then kills the process directly,
+  // without exit code 143.
   expect(child.exitCode ?? child.signalCode).toBeOneOf([143, "SIGTERM"]);
 });

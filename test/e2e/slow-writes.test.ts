@@ -1,4 +1,4 @@
-/** A command that blocks the event loop for seconds delays other clients, and has no other effect on the cluster. */
+/** A command that blocks the event loop for seconds may delay other clients, but must cause no error, election or lost peer link. */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { scaled } from "../depth.ts";
 import { pause, report, TestCluster, until } from "./harness/cluster.ts";
@@ -34,7 +34,7 @@ async function startCluster(settings: Record<string, string> = {}): Promise<void
 
 beforeAll(async () => {
   await startCluster();
-  // The fastest run counts, because the first ones include compilation and startup work.
+  // Calibrate the loop by the fastest of several runs, because the first runs include compilation and startup work.
   let perMs = 0;
   for (const targetMs of [250, 250, 400, 400, 400, 400, SLOW_MS]) {
     const startedMs = performance.now();
@@ -87,7 +87,10 @@ function terms(): Promise<unknown[]> {
   return Promise.all(NODES.map(async (node) => (await cluster.status(node)).get("term")));
 }
 
-/** Runs `work`, which returns its errors, while other clients use every node. */
+/**
+ * Runs `work`, which returns its errors, while other clients use every node. Expects no error for any client, no election and no
+ * lost peer link.
+ */
 async function expectOnlyDelays(work: () => Promise<string[]>): Promise<void> {
   const termsBefore = await terms();
   const logLengths = NODES.map((node) => cluster.log(node).length);
@@ -126,7 +129,7 @@ async function expectOnlyDelays(work: () => Promise<string[]>): Promise<void> {
 }
 
 it(
-  "slow writes in a row cause no election and no error",
+  "consecutive slow writes cause no election and no error",
   { timeout: TEST_TIMEOUT_MS },
   async () => {
     const count = scaled(20);
@@ -141,7 +144,7 @@ it(
 );
 
 it(
-  "pipelined slow writes succeed, although together they exceed the timeouts",
+  "pipelined slow writes succeed, although their total duration exceeds the nodes' timeouts",
   { timeout: TEST_TIMEOUT_MS },
   async () => {
     const pipeline = [slowWrite("queued"), slowWrite("queued"), ["GET", "queued"]];
@@ -161,7 +164,7 @@ it("slow reads on the leader, or on all followers, cause no election", async () 
   );
 });
 
-it("requests wait when a write takes longer than acl-max-staleness-ms", async () => {
+it("other requests wait instead of failing when a write takes longer than acl-max-staleness-ms", async () => {
   await cluster.close();
   await startCluster({ "acl-max-staleness-ms": "2000" });
   const commands = [["MULTI"], slowWrite("k"), ["GET", "k"], ["EXEC"], ["GET", "k"]];

@@ -1,8 +1,11 @@
-/** A write that exhausts V8's heap crashes every node, and again on each log replay. So commands must use little heap per element. */
+/**
+ * Checks that commands use little heap per element. A write that exhausted V8's heap would crash every node, and would crash it
+ * again each time the Raft log is replayed.
+ */
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { TestCluster } from "./harness/cluster.ts";
 
-/** With one Buffer per element, the commands would need twice this much heap. */
+/** The heap limit. If the commands allocated one Buffer per element, they would need twice this much. */
 const HEAP_MEBIBYTES = 100;
 const ELEMENTS = 1_000_000;
 const AT_ONCE = 10_000;
@@ -18,7 +21,7 @@ afterAll(async () => {
   await cluster?.close();
 });
 
-it("sorts and stores a million elements in a small heap", async () => {
+it("SORT with STORE handles a million elements in a 100 MiB heap", async () => {
   for (let first = 0; first < ELEMENTS; first += AT_ONCE) {
     const elements = Array.from({ length: AT_ONCE }, (_, at) => `${first + at}`);
     await cluster.call(0, "RPUSH", "list", ...elements);
@@ -28,7 +31,7 @@ it("sorts and stores a million elements in a small heap", async () => {
   expect(await cluster.call(0, "LINDEX", "sorted", "-1")).toBe("0");
 });
 
-it("runs ZUNIONSTORE on a million members in a small heap", async () => {
+it("ZUNIONSTORE handles a million members in a 100 MiB heap", async () => {
   for (let first = 0; first < ELEMENTS; first += AT_ONCE) {
     const members = Array.from({ length: AT_ONCE }, (_, at) => `${first + at}`);
     await cluster.call(0, "SADD", "set", ...members);

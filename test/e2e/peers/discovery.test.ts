@@ -33,7 +33,7 @@ function publish(addresses: ReadonlyMap<number, string>): void {
 describe("Three nodes form one cluster", () => {
   it("from SRV records that appear one by one, and a fourth node joins with the join token", async () => {
     const settings = { seeds: SERVICE, ...WITH_TOKEN };
-    // The node that must not become a founding member starts first.
+    // Start ferrite-3 first, to show that the start order does not decide which nodes become founding members.
     const nodes = [await cluster.start(3, settings)];
     const known = new Map<number, string>();
     for (const index of [2, 0, 1, 3]) {
@@ -86,7 +86,7 @@ describe("Three nodes form one cluster", () => {
 });
 
 it(
-  "Three nodes that restart together at new addresses, in any order, become ready without operator action (O05)",
+  "Three nodes that all restart at new addresses, in any order, become ready without operator action (O05)",
   { timeout: 300_000 + MOVES * 100_000 },
   async ({ annotate }) => {
     const start = async (
@@ -149,7 +149,7 @@ describe("A node whose disk is empty", () => {
     }
   });
 
-  it("logs a name conflict while the old node is running, and replaces it as a new member once it stops", async () => {
+  it("logs a name conflict while a member with the same name is running, and replaces that member once it stops", async () => {
     const settings = { seeds: SERVICE };
     publish(new Map([0, 1, 2, 3].map((index) => [index, cluster.addressOf(index)])));
     const nodes = [];

@@ -1,4 +1,7 @@
-/** Tests full nodes that join a cluster, rejoin it with an empty disk, or all change their addresses at once (O05, O07, R53). */
+/**
+ * Tests complete nodes, not just their network layer, as they join a cluster, rejoin it with an empty disk, or all change their
+ * addresses at once (O05, O07, R53).
+ */
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseConfig, startNode, type NodeConfig, type NodeHandle } from "@ferrite/node";
@@ -73,7 +76,7 @@ async function call(node: NodeHandle, ...words: string[]): Promise<RespValue> {
   }
 }
 
-/** Retries a command until it has the expected reply, since there may be no leader yet. */
+/** Retries a command until it returns the expected reply, because there may be no leader yet. */
 async function eventually(node: NodeHandle, words: string[], expected: RespValue): Promise<void> {
   await expect.poll(() => call(node, ...words), POLL_OPTIONS).toEqual(expected);
 }
@@ -86,7 +89,7 @@ async function trio(): Promise<{ nodes: NodeHandle[]; addresses: Record<string, 
   return { nodes, addresses };
 }
 
-/** The IDs of the voters according to this node's log. */
+/** Returns the IDs of the voting members, according to this node's Raft log. */
 function votersOf(node: NodeHandle): string[] {
   const members = node.replica.members();
   return members.filter(({ learner }) => !learner).map(({ id }) => id);
@@ -116,7 +119,7 @@ it("a new node reports why it is not ready, and after MEMBER ADD gets the data a
   await eventually(joined, ["GET", "k"], "1");
   await expect.poll(readiness, POLL_OPTIONS).toMatch(/^200/);
   // genesis.json records how the cluster was formed. It names this node as the file's owner, so the node can restart although it is
-  // no founding member.
+  // not a founding member.
   const genesis: unknown = JSON.parse(readFileSync(join(dataOf("node-4"), "genesis.json"), "utf8"));
   expect(genesis).toMatchObject({ owner: joined.nodeId, clusterId: joined.clusterId });
   await stop(joined);
@@ -125,7 +128,7 @@ it("a new node reports why it is not ready, and after MEMBER ADD gets the data a
   expect(again.nodeId).toBe(joined.nodeId);
 });
 
-it("a member that lost its disk rejoins under its name with a new ID, and its old ID is refused (O07)", async () => {
+it("a member that lost its disk rejoins under the same name with a new node ID, and its old ID is refused afterwards (O07)", async () => {
   const { nodes, addresses } = await trio();
   const old = nodes[2];
   await stop(old);
@@ -195,7 +198,7 @@ it("after two of three nodes are removed, the remaining node restarts with or wi
   await eventually(await start(await configuration("node-2", addresses)), ["GET", "k"], "2");
 });
 
-it("a member of a three-node cluster refuses to start with certificates but no peers, and loses no data", async () => {
+it("a member of a three-node cluster refuses to start if its peers are no longer configured, and loses no data", async () => {
   const { nodes, addresses } = await trio();
   await stop(nodes[0]);
   await expect(start(await configuration("node-1", addresses, { peers: "" }))).rejects.toThrow(
@@ -206,7 +209,7 @@ it("a member of a three-node cluster refuses to start with certificates but no p
   await eventually(again, ["GET", "k"], "1");
 });
 
-it("one correct address is enough when all nodes change their addresses at once (O05, R53)", async () => {
+it("when all nodes change their addresses at once, they reconnect if they know one node's new address (O05, R53)", async () => {
   const { nodes, addresses } = await trio();
   for (const node of nodes) await stop(node);
   const moved = await freeAddresses(NAMES);

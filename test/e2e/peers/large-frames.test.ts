@@ -75,8 +75,8 @@ function isHeartbeat({ payload }: Received): boolean {
   return payload.kind === "raft" && payload.message.kind === "heartbeat";
 }
 
-describe("while a large value is being sent", () => {
-  it("heartbeats overtake it, and ordered messages wait behind it", async () => {
+describe("while a large value is being sent to a peer,", () => {
+  it("heartbeats overtake the value, but ordered messages wait behind it", async () => {
     const [first, second] = await slowPair(48 * 1024);
     const large = randomBytes(48 * MEBIBYTE);
     const to = second.identity.id;
@@ -95,7 +95,7 @@ describe("while a large value is being sent", () => {
         () => second.received.filter(isHeartbeat).length === round || hasArrived(),
       );
     }
-    // A heartbeat waits only for the socket and kernel buffers, about 4 MiB, and not for the whole value.
+    // Several heartbeats must have arrived before the value did. Each waits only for the socket and kernel buffers, about 4 MiB.
     expect(round).toBeGreaterThan(5);
     await fixture.eventWaiter.until(() => second.received.length === round + 2);
     const ordered = second.received.filter((received) => !isHeartbeat(received));
@@ -119,7 +119,7 @@ describe("while a large value is being sent", () => {
   });
 });
 
-describe("a peer that sends fragments", () => {
+describe("a peer that sends a large frame, which must be split into fragments,", () => {
   let node: TestNode;
   beforeEach(async () => {
     const addresses = await freeAddresses(["node-1", "node-2"]);
@@ -181,13 +181,13 @@ describe("a peer that sends fragments", () => {
     await isRefused(peer, /a piece begins at/);
   });
 
-  it("is refused if it sends an oversized frame unfragmented", async () => {
+  it("is refused if it sends the frame in one piece", async () => {
     const peer = await member();
     peer.write(...frame().parts);
     await isRefused(peer, /is larger than the limit of 262144/);
   });
 
-  it("has its frame delivered if it follows the protocol", async () => {
+  it("has the frame delivered if it sends all fragments in order", async () => {
     const peer = await member();
     for (const piece of pieces()) peer.write(...piece);
     await node.receivedCount(1);

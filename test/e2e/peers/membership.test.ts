@@ -1,4 +1,7 @@
-/** Peer links follow the membership as nodes join, move, lose their disk or are removed, over real TLS (O05, O07, R53). */
+/**
+ * Checks that the TLS links between nodes follow the cluster membership as nodes join, move, lose their disk or are removed (O05,
+ * O07, R53).
+ */
 import { randomUUID } from "node:crypto";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import type {
@@ -49,7 +52,7 @@ function linked(members: readonly TestNode[], changes: Partial<LinkedMembers> = 
   return { members: members.map(memberOf), ...defaults, ...changes };
 }
 
-/** A node with an empty disk that knows only the given peer addresses. */
+/** Creates a node with an empty disk that knows only the given peer addresses. */
 async function newcomer(name: string, known: Record<string, string>, changes: NodeChanges = {}) {
   const own = await freeAddresses([name]);
   const files = await fixture.nodeFiles(name);
@@ -100,7 +103,7 @@ describe("a new node", () => {
     await expect(forming).rejects.toThrow(/stopped/);
   });
 
-  it("sends only join requests until it is a member, then adopts the cluster's genesis record and connects to all members (O07)", async () => {
+  it("sends only join requests until it is a member, then adopts the cluster's founding record (genesis) and connects to all members (O07)", async () => {
     const { nodes, addresses } = await trio();
     const [a] = nodes;
     const requests = requestsAt(a);
@@ -153,7 +156,7 @@ describe("a new node", () => {
     await seen(() => requests.some(({ name }) => name === "node-9"));
   });
 
-  it("that claims to be an active member has its messages dropped until it is a member", async () => {
+  it("that falsely claims to be an active member has its messages dropped", async () => {
     const { nodes, addresses } = await trio();
     const [a] = nodes;
     a.network.setMembers(linked(nodes, { welcome: ["node-4"] }));
@@ -198,7 +201,7 @@ describe("a new node", () => {
     peers[0].socket.destroy();
   });
 
-  it("stops counting towards the limit of joining nodes when it disconnects, even if its last hello was only a discovery inquiry", async () => {
+  it("stops counting towards the limit of joining nodes when it disconnects, even if it sent a discovery inquiry after its join request", async () => {
     const { nodes, addresses } = await trio({ limits: { ...limits, askingNodesMax: 1 } });
     const [a] = nodes;
     a.network.setMembers(linked(nodes, { welcome: "anybody" }));
@@ -239,8 +242,8 @@ describe("a new node", () => {
   });
 });
 
-describe("a node with a member's name and a different disk", () => {
-  it("waits while the old node is connected, and replaces the old node once that has stopped (O07)", async () => {
+describe("when a member is replaced or removed,", () => {
+  it("a new node with the same name waits while the old node is connected, and replaces it once it has stopped (O07)", async () => {
     const { nodes, addresses } = await trio();
     const [a, b, c] = nodes;
     const requests = requestsAt(a);
@@ -262,7 +265,7 @@ describe("a node with a member's name and a different disk", () => {
     await expectDelivery(replacement, b);
   });
 
-  it("is notified that it was removed if it has the replaced member's old disk, also after a restart", async () => {
+  it("the removed node is notified of its removal, and is notified again if it restarts with its old disk", async () => {
     const { nodes, addresses } = await trio();
     const [a, b, c] = nodes;
     const notices: string[] = [];
@@ -299,7 +302,7 @@ describe("a node with a member's name and a different disk", () => {
     expect(again[1]).toBe(again[0]);
   });
 
-  it("ignores a removal notice from a peer outside its cluster", async () => {
+  it("only a cluster member can announce the removal: a notice from an outside peer is ignored", async () => {
     const { nodes, addresses } = await trio();
     const [a] = nodes;
     const notices: string[] = [];
@@ -317,7 +320,7 @@ describe("a node with a member's name and a different disk", () => {
 });
 
 describe("a member", () => {
-  it("that is removed loses its links, and the others keep theirs", async () => {
+  it("that is removed loses its links, while the other members keep theirs", async () => {
     const { nodes } = await trio();
     const [a, b, c] = nodes;
     const now = linked([a, b], { removed: [c.identity.id] });
@@ -330,7 +333,7 @@ describe("a member", () => {
     expect(a.network.counters.linksOpened).toBe(2);
   });
 
-  it("that is removed but still configured as a peer is logged once, and reported as unreachable only while a current member is unreachable too", async () => {
+  it("that is removed but still listed in `peers` causes a log message, and is reported as unreachable only while a current member is unreachable too", async () => {
     const { nodes } = await trio();
     const [a, b, c] = nodes;
     await expectDelivery(a, b);
@@ -352,7 +355,7 @@ describe("a member", () => {
     await seen(isMissed);
   });
 
-  it("that is too old for the cluster's feature level is refused, with a message that names the required version (O13)", async () => {
+  it("whose release is too old for the cluster's feature level is refused, with a message that names the required version (O13)", async () => {
     const { nodes } = await trio();
     const [a, b, c] = nodes;
     a.network.setMembers(linked(nodes, { featureLevel: 22 }));
@@ -386,12 +389,13 @@ describe("a member", () => {
   });
 });
 
-describe("addresses", () => {
-  it("may all change in one restart: one correct address is enough to find all nodes (O05, R53)", async () => {
+describe("the peer addresses of nodes", () => {
+  it("may all change in one restart, because one correct address is enough to find all nodes (O05, R53)", async () => {
     const { nodes, addresses } = await trio();
     const genesis = nodes[0].network.genesis;
     await Promise.all(nodes.map((node) => node.network.stop()));
-    // All nodes move. Each configuration has the right address of the first node only, and the genesis record has no right address.
+    // All nodes move. Each configuration has the new address of the first node only, and the addresses in the cluster's founding
+    // record (genesis) are all outdated.
     const moved = await freeAddresses(NAMES);
     const known = { ...addresses, "node-1": moved["node-1"] };
     const again: TestNode[] = [];
@@ -410,7 +414,7 @@ describe("addresses", () => {
     await expectDelivery(c, a);
   });
 
-  it("are taken from the member table, also when a member moves while the others keep running", async () => {
+  it("need not be configured for a member that moves while the others keep running", async () => {
     const { nodes } = await trio();
     const [a, b, c] = nodes;
     await c.network.stop();
@@ -420,7 +424,7 @@ describe("addresses", () => {
       identity: c.identity,
       genesis: c.network.genesis,
     });
-    // The node has no configured peers, only the addresses in its genesis record, which are still valid.
+    // The node has no configured peers. It uses the addresses in the cluster's founding record (genesis), which are still valid.
     await back.network.start();
     await back.network.form();
     back.network.activate();

@@ -29,7 +29,7 @@ async function trio(): Promise<[TestNode, TestNode, TestNode]> {
   return (await fixture.cluster(NAMES)).nodes as [TestNode, TestNode, TestNode];
 }
 
-/** Two connected nodes of a formed cluster; the first reaches the second through a proxy. */
+/** Starts two connected nodes that have formed a cluster. The first reaches the second through a proxy. */
 async function proxiedPair(
   changes: NodeChanges = {},
 ): Promise<{ first: TestNode; second: TestNode; proxy: TcpProxy }> {
@@ -109,7 +109,7 @@ describe("a peer network", () => {
     expect(second.received.map((each) => each.senderTimeMs)).toEqual(sent.map((_, i) => 5000 + i));
   });
 
-  it("automatically flushes all messages that were queued in one event loop tick together", async () => {
+  it("automatically sends all messages that were queued in one event loop tick as one batch", async () => {
     const [a, b] = await trio();
     // Retries, because a new link may send its own initial frames in between.
     await eventually(async () => {
@@ -149,7 +149,7 @@ describe("a peer network", () => {
     expect(wire.includes("clusterId")).toBe(false);
   });
 
-  it("with a single node needs no certificates or port, and forms at once", async () => {
+  it("of a single node needs no certificates or port, and forms its cluster immediately", async () => {
     const node = await fixture.node("alone", null, {});
     await node.network.start();
     const genesis = await node.network.form();
@@ -161,7 +161,7 @@ describe("a peer network", () => {
 });
 
 describe("when a peer stops or its link breaks", () => {
-  it("the other nodes are notified that it refuses connections, and again when it reconnects", async () => {
+  it("the other nodes are notified when the peer refuses connections, and again when it reconnects", async () => {
     const { nodes, addresses } = await fixture.cluster(NAMES);
     const [a, b, c] = nodes as [TestNode, TestNode, TestNode];
     await c.network.stop();
@@ -224,7 +224,7 @@ describe("when a peer stops or its link breaks", () => {
 });
 
 describe("a peer that does not read", () => {
-  it("fills a bounded send queue, after which further frames are refused until the peer reads again", async () => {
+  it("makes the sender's queue fill up to its limit, after which further frames are refused until the peer reads again", async () => {
     const { first, second, proxy } = await proxiedPair({ limits: { queueBytesMax: 1_000_000 } });
     proxy.hold();
     const batch = randomBytes(100_000);
@@ -245,7 +245,7 @@ describe("a peer that does not read", () => {
     await second.receivedCount(taken + 1);
   });
 
-  it("is sent a single frame that exceeds the queue limit, but none that exceeds the frame limit", async () => {
+  it("may be sent one frame that exceeds the queue limit if the queue is empty, but no frame that exceeds the frame size limit", async () => {
     const limits = { queueBytesMax: 1000, frameBytesMax: 300_000 };
     const { first, second } = await proxiedPair({ limits });
     expect(
@@ -266,7 +266,7 @@ describe("a peer that does not read", () => {
       first.network.send(second.identity.id, { kind: "forward", batch: randomBytes(1_000_000) });
     }
     await first.changed(`disconnected ${second.identity.id}`);
-    // If the test process stalled, an earlier link may have timed out too.
+    // The count may exceed 1, because an earlier link may have timed out too if the test process stalled.
     expect(first.network.counters.linksStalled).toBeGreaterThan(0);
     expect(first.logText).toMatch(/read nothing for 100 ms/);
   });
@@ -306,7 +306,7 @@ describe("O06: cluster formation", () => {
     expect(late.persisted).toEqual([a.network.genesis]);
   });
 
-  it("joins no cluster if its peers belong to two different clusters", async () => {
+  it("does not complete for a node whose peers belong to two different clusters", async () => {
     const addresses = await freeAddresses(NAMES);
     const ids = NAMES.map(() => randomUUID());
     const members = NAMES.map((name, i) => ({
@@ -329,7 +329,7 @@ describe("O06: cluster formation", () => {
       );
     }
     const [a, b, c] = nodes as [TestNode, TestNode, TestNode];
-    // The node that has no cluster yet hears from both peers before it decides.
+    // Wait until the node that has no cluster yet has heard from both peers, so that it sees the conflict before it decides.
     await Promise.all(nodes.map((node) => node.network.start()));
     await fixture.eventWaiter.until(() => a.network.counters.linksAccepted === 2);
     const forming = a.network.form();
@@ -341,7 +341,7 @@ describe("O06: cluster formation", () => {
     await expect(forming).rejects.toThrow(/stopped/);
   });
 
-  it("fails if the genesis record cannot be persisted, and does not expose that record", async () => {
+  it("fails on a node that cannot persist the genesis record (the list of founding members), and that node does not use the record", async () => {
     const addresses = await freeAddresses(NAMES.slice(0, 2));
     const broken = await fixture.node("node-1", await fixture.nodeFiles("node-1"), addresses, {
       persistGenesis: async () => {
@@ -352,8 +352,8 @@ describe("O06: cluster formation", () => {
     await Promise.all([broken.network.start(), good.network.start()]);
     const others = good.network.form();
     await expect(broken.network.form()).rejects.toThrow("the disk is gone");
-    // The other node may still form the cluster: the broken node has agreed to it, and stays listed as a member for when its disk
-    // works again.
+    // The other node may still form the cluster. The broken node has already agreed to it, and stays a member so that it can take
+    // part once its disk works again.
     expect((await others).members).toHaveLength(2);
     expect(broken.network.genesis).toBeNull();
     expect(() => {

@@ -29,11 +29,11 @@ describe("a node does not start", () => {
     await (await fixture.node("node-1", tls, addresses)).network.start();
   }
 
-  it("with peers and no certificates", async () => {
+  it("if it has peers but no certificates", async () => {
     await expect(startWith(null)).rejects.toThrow(/needs certificates: set peer-tls-cert-file/);
   });
 
-  it("with a missing certificate, key or CA file, and names the file", async () => {
+  it("if a certificate, key or CA file is missing, and the error names the file", async () => {
     const files = await fixture.nodeFiles("node-1");
     for (const [key, setting] of [
       ["certFile", "peer-tls-cert-file"],
@@ -97,7 +97,7 @@ describe("a node does not start", () => {
     );
   });
 
-  it("with a certificate for another name", async () => {
+  it("with a certificate that was issued for another node's name", async () => {
     await expect(startWith(await fixture.nodeFiles("node-2"))).rejects.toThrow(
       /is not this node's, it covers: node-2, localhost.*"node-1"/,
     );
@@ -110,7 +110,7 @@ describe("a node does not start", () => {
     );
   });
 
-  it("on a port that is in use, and names the port", async () => {
+  it("if its peer port is in use, and the error names the port", async () => {
     const addresses = await freeAddresses(NAMES);
     const first = await fixture.node("node-2", await fixture.nodeFiles("node-2"), addresses);
     await first.network.start();
@@ -133,7 +133,10 @@ describe("S31, S38: the peer port", () => {
     address = { host, port: Number(port) };
   });
 
-  /** Connects as a TLS client, and returns all data and errors that it receives until the connection closes. */
+  /**
+   * Connects as a TLS client, and returns all data and errors that it receives until the connection closes. Data that contains
+   * "FERR", the magic bytes of the peer protocol, would mean that the node has accepted the client.
+   */
   async function visit(
     files: TlsFiles | null,
     version: "TLSv1.2" | "TLSv1.3" = "TLSv1.3",
@@ -170,7 +173,7 @@ describe("S31, S38: the peer port", () => {
     expect(node.network.counters.handshakesFailed).toBe(1);
   });
 
-  it("refuses a client certificate from the same CA", async () => {
+  it("refuses a client certificate, even one from the cluster's own CA", async () => {
     const pair = await issueClientCertificate(await fixture.authority(), { name: "node-2" });
     expect(await visit(await fixture.files("client", pair))).not.toContain("FERR");
     expect(await node.refused("wrongUse")).toMatchObject({ side: "accepted", peer: null });
@@ -259,7 +262,7 @@ describe("a node that is dialed", () => {
     expect(dialer.network.counters.linksOpened + dialer.network.counters.linksAccepted).toBe(0);
   });
 
-  it("is still reached if the dialer's certificate files are deleted after its start", async () => {
+  it("is still reached if the dialing node's certificate files were deleted after that node started", async () => {
     const addresses = await freeAddresses(NAMES);
     const files = await fixture.nodeFiles("node-1");
     const first = await fixture.node("node-1", files, addresses);

@@ -28,7 +28,7 @@ async function files(stem: string, ...uris: readonly string[]): Promise<TlsFiles
 
 const id = (segment: string): string => `spiffe://example.org/ferrite/${segment}`;
 
-describe("S31: peer-allowed-san", () => {
+describe("S31: the peer-allowed-san setting", () => {
   let allowedSan: readonly string[];
   const policy = () => ({ allowedSan, closeExpired: true });
 
@@ -64,7 +64,7 @@ describe("S31: peer-allowed-san", () => {
     await connect(nodes);
   });
 
-  it("refuses two nodes with the same SAN, since either could impersonate the other", async () => {
+  it("refuses two nodes with the same subject alternative name (SAN), because either could impersonate the other", async () => {
     allowedSan = [ANY];
     const [a, b] = await pair(await files("a", id("same")), await files("b", id("same")));
     expect((await a.refused("wrongIdentity")).text).toMatch(/is this node's own: every node needs/);
@@ -72,7 +72,7 @@ describe("S31: peer-allowed-san", () => {
     expect(a.network.counters.linksOpened + a.network.counters.linksAccepted).toBe(0);
   });
 
-  it("refuses at startup a certificate with several matching names, which is ambiguous", async () => {
+  it("refuses at startup a certificate with several matching names, because the node's identity would be ambiguous", async () => {
     allowedSan = [ANY];
     const addresses = await freeAddresses(NAMES);
     await expect(
@@ -80,7 +80,7 @@ describe("S31: peer-allowed-san", () => {
     ).rejects.toThrow(/2 names that peer-allowed-san allows/);
   });
 
-  it("closes the links that are no longer allowed after the setting is narrowed", async () => {
+  it("closes open links that it no longer allows after it has been narrowed", async () => {
     allowedSan = [ANY];
     const nodes = await pair(await files("a", id("a")), await files("b", id("b")));
     await connect(nodes);
@@ -95,7 +95,7 @@ describe("S31: peer-allowed-san", () => {
     await b.connectedTo(a);
   });
 
-  it("S32: an allowed node cannot impersonate another", async () => {
+  it("does not let one allowed node impersonate another (S32)", async () => {
     allowedSan = [ANY];
     const addresses = await freeAddresses([...NAMES, "node-3"]);
     const ids = [...NAMES, "node-3"].map((name) => ({ name, id: randomUUID() }));

@@ -57,12 +57,12 @@ const timeoutNow = (from: string): PeerPayload => ({
   message: { kind: "timeoutNow", from, to: SELF, term: 5 },
 });
 
-describe("S31, S32: a peer with a valid certificate is refused with a reason, logged and counted", () => {
+describe("S31, S32: a peer with a valid certificate", () => {
   it.each<[string, Genesis | null, Hello, RefusalReason]>([
     ["if it claims the name of another node", null, helloOf("node-3", PEER), "wrongCertificate"],
     ["if it claims the ID of this node", null, helloOf("node-2", SELF), "sameNode"],
     [
-      "with another cluster token",
+      "if it has another cluster token",
       null,
       helloOf("node-2", PEER, { tokenHash: clusterTokenHash("x") }),
       "wrongToken",
@@ -85,21 +85,29 @@ describe("S31, S32: a peer with a valid certificate is refused with a reason, lo
       formed({ genesis: { ...GENESIS, clusterId: randomUUID() } }),
       "wrongCluster",
     ],
-    ["with another member's id", GENESIS, formed({ nodeId: SELF }), "sameNode"],
-  ])("%s", async (_what, genesis, hello, reason) => {
-    const node = await startNode(genesis);
-    const peer = await rawPeer();
-    peer.sayHello(hello);
-    await peer.closed;
-    expect(peer.refusals.map((refusal) => refusal.reason)).toEqual([reason]);
-    expect(peer.hellos).toEqual([]);
-    expect(node.network.counters.refusalsSent[reason]).toBe(1);
-    expect(await node.refused(reason)).toMatchObject({ side: "accepted", peer: hello.name });
-    expect(node.network.refusals[reason]).toBe(1);
-    expect(node.logText).toMatch(new RegExp(`A peer was refused .*"reason":"${reason}"`));
-  });
+    [
+      "if it claims the ID of this node in a formed cluster",
+      GENESIS,
+      formed({ nodeId: SELF }),
+      "sameNode",
+    ],
+  ])(
+    "is refused %s, and the reason is sent, logged and counted",
+    async (_what, genesis, hello, reason) => {
+      const node = await startNode(genesis);
+      const peer = await rawPeer();
+      peer.sayHello(hello);
+      await peer.closed;
+      expect(peer.refusals.map((refusal) => refusal.reason)).toEqual([reason]);
+      expect(peer.hellos).toEqual([]);
+      expect(node.network.counters.refusalsSent[reason]).toBe(1);
+      expect(await node.refused(reason)).toMatchObject({ side: "accepted", peer: hello.name });
+      expect(node.network.refusals[reason]).toBe(1);
+      expect(node.logText).toMatch(new RegExp(`A peer was refused .*"reason":"${reason}"`));
+    },
+  );
 
-  it("with another protocol version", async () => {
+  it("is refused if it speaks another protocol version", async () => {
     const node = await startNode(null);
     const peer = await rawPeer();
     const hello = Buffer.alloc(28);
@@ -114,7 +122,7 @@ describe("S31, S32: a peer with a valid certificate is refused with a reason, lo
     expect(node.network.counters.protocolErrors).toBe(1);
   });
 
-  it("if it changes its node ID on an open link", async () => {
+  it("is refused if it changes its node ID on an open link", async () => {
     await startNode(GENESIS);
     const peer = await rawPeer();
     peer.sayHello(formed());
@@ -123,7 +131,7 @@ describe("S31, S32: a peer with a valid certificate is refused with a reason, lo
     expect(peer.refusals[0]).toMatchObject({ reason: "badFrame" });
   });
 
-  it("S32: cannot impersonate another node: the sender ID comes from the link", async () => {
+  it("cannot forge the sender of a message, because the receiver takes the sender ID from the link (S32)", async () => {
     const node = await startNode(GENESIS);
     node.network.activate();
     const peer = await rawPeer();
@@ -135,7 +143,7 @@ describe("S31, S32: a peer with a valid certificate is refused with a reason, lo
   });
 });
 
-describe("a TLS session", () => {
+describe("a TLS session between peers", () => {
   it("is never resumed, so every link is verified against the current certificates", async () => {
     await startNode(GENESIS);
     const first = await rawPeer();
@@ -153,10 +161,10 @@ describe("a TLS session", () => {
   });
 });
 
-describe("only the offending link is closed after", () => {
+describe("a node closes the offending link, and delivers nothing from it, after it receives", () => {
   const forward: PeerPayload = { kind: "forward", batch: Buffer.alloc(HANDSHAKE_FRAME_BYTES_MAX) };
   it.each<[string, (peer: RawPeer) => void, RegExp]>([
-    ["payload before the hello", (peer) => peer.send(timeoutNow(PEER)), /before the hello/],
+    ["a message before the hello", (peer) => peer.send(timeoutNow(PEER)), /before the hello/],
     [
       "a large frame before the hello",
       (peer) => peer.send(forward),
@@ -176,7 +184,7 @@ describe("only the offending link is closed after", () => {
       /larger than the limit of 200000/,
     ],
     [
-      "an unknown frame",
+      "a frame of an unknown kind",
       (peer) => {
         peer.sayHello(formed());
         const frame = Buffer.alloc(20);
@@ -187,7 +195,7 @@ describe("only the offending link is closed after", () => {
       /of kind 99/,
     ],
     [
-      "a frame for another group",
+      "a frame for another Raft group",
       (peer) => {
         peer.sayHello(formed());
         const frame = Buffer.alloc(20);
@@ -215,7 +223,7 @@ describe("only the offending link is closed after", () => {
     good.socket.destroy();
   });
 
-  it("random bytes, on any number of connections", async () => {
+  it("random bytes, on each of 20 connections", async () => {
     const node = await startNode(GENESIS);
     node.network.activate();
     for (let round = 0; round < 20; round++) {
@@ -234,8 +242,8 @@ describe("only the offending link is closed after", () => {
   });
 });
 
-describe("a message that arrives before this node is active", () => {
-  it("is dropped and counted, and messages are delivered after activation", async () => {
+describe("a peer message that arrives before the node's network is activated", () => {
+  it("is dropped and counted, whereas a message after activation is delivered", async () => {
     const node = await startNode(GENESIS);
     const peer = await rawPeer();
     peer.sayHello(formed());
@@ -282,9 +290,9 @@ describe("unauthenticated connections", () => {
     await fixture.eventWaiter.until(() => node.network.refusals.handshakeTimeout === 2);
   });
 
-  // Other systems have only one loopback address.
+  // Runs only on Linux, because the test needs several loopback addresses and other systems have only one.
   it.runIf(process.platform === "linux")(
-    "neither keep a member from connecting nor close its link",
+    "cannot keep a member from connecting or push out its link, even when they fill the limit of pending handshakes",
     async () => {
       const limits = { pendingHandshakesMax: 3, handshakeTimeoutMs: 600_000 };
       const node = await startNode(GENESIS, { limits });

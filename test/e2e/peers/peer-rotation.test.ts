@@ -10,7 +10,10 @@ import type { NodeChanges, TestNode } from "./peer-fixture.ts";
 
 const NAMES = ["node-1", "node-2", "node-3"];
 const DAY_MS = 24 * 60 * 60 * 1000;
-/** Expiry times are whole seconds, and the links must be established before the certificate expires. */
+/**
+ * The lifetime of a short-lived certificate. It allows for expiry times that are rounded to seconds, and for establishing the links
+ * first.
+ */
 const SHORT_LIFE_MS = 12_000;
 
 let fixture: PeerFixture;
@@ -53,8 +56,8 @@ async function shortLived(name: string): Promise<CertificatePair> {
 }
 
 /**
- * Resolves when all links use the certificates with these expiry times. Each must be later than that of the certificate it replaces,
- * because the earliest expiry among a peer's links is reported.
+ * Resolves when all links use the certificates with the given expiry times. Each new certificate must expire later than the one it
+ * replaces, because a node reports only the earliest expiry among its links to a peer.
  */
 async function seenEverywhere(
   nodes: readonly TestNode[],
@@ -98,7 +101,7 @@ describe("S33: certificate rotation while links are open", () => {
     }
   });
 
-  it("to a certificate that the peers do not trust makes them refuse new links, and the old links stay open", async () => {
+  it("to a certificate that the peers do not trust makes them refuse new links, while the old links stay open", async () => {
     const { nodes, files } = await plainCluster();
     const [a, b] = nodes as [TestNode, TestNode, TestNode];
     const flow = new MessageFlow(nodes, fixture.eventWaiter);
@@ -167,7 +170,7 @@ describe("S34: CA rotation", () => {
 });
 
 describe("S34: a node whose certificate is revoked", () => {
-  it("loses its links in both directions at once, and reconnects when it is removed from the CRL", async () => {
+  it("loses its links in both directions at once, and reconnects when its certificate is removed from the revocation list", async () => {
     const authority = await fixture.authority();
     const pairs: CertificatePair[] = [];
     const files: (TlsFiles & { readonly crlFile: string })[] = [];
@@ -210,7 +213,7 @@ describe("a certificate that expires while a link is open", () => {
     return clusterOf(files, changes);
   }
 
-  it("closes the link on both sides, and the node logs that it cannot dial any peer", async () => {
+  it("closes the link on both sides, and the certificate's owner logs that it cannot dial any peer", async () => {
     const { nodes } = await withShortLife();
     const [a, b, c] = nodes as [TestNode, TestNode, TestNode];
     await Promise.all([
@@ -224,7 +227,7 @@ describe("a certificate that expires while a link is open", () => {
     await a.refused("expired");
   });
 
-  it("closes no link if it was renewed in time", async () => {
+  it("causes no lost message if it was renewed in time", async () => {
     const { nodes, files } = await withShortLife({
       limits: { linkRenewalMs: 10_000 },
     });

@@ -1,4 +1,4 @@
-/** Tests how a full node reports a refused connection to its peer port in the metrics and in the audit log. */
+/** Tests how a complete node reports a refused connection to its peer port, in its metrics and in its audit log. */
 import { readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { connect } from "node:tls";
@@ -68,7 +68,7 @@ function auditLogOf(name: string): string {
     .join("");
 }
 
-it("S31: a client certificate at the peer port is counted and audited, even before the cluster has formed", async () => {
+it("S31: the refusal of a client certificate at the peer port is counted and audited, even before the cluster has formed", async () => {
   const addresses = await freeAddresses(NAMES);
   const peers = NAMES.map((name) => `${name}=${addresses[name]}`).join(",");
   const client = await fixture.files(
@@ -79,7 +79,8 @@ it("S31: a client certificate at the peer port is counted and audited, even befo
   for (const name of NAMES) {
     const config = configuration(name, await fixture.nodeFiles(name), peers);
     starting.push(startNode({ config }));
-    // The first node cannot form the cluster alone, so its audit log is not open yet.
+    // Connect before the other nodes start. The cluster has not formed then, so the audit log is not open yet and the record must
+    // be written later.
     if (name === "node-1") await visitWhenOpen(addresses["node-1"], client);
   }
   started.push(...(await Promise.all(starting)));
@@ -108,7 +109,7 @@ it("S31: a client certificate at the peer port is counted and audited, even befo
   });
 });
 
-/** Retries until the port is open, which is soon after startup begins. */
+/** Waits until the peer port is open, which happens early in startup, and then connects with the given certificate. */
 async function visitWhenOpen(address: string, files: TlsFiles): Promise<void> {
   const [host, port] = address.split(":");
   for (let open = false; !open;) {

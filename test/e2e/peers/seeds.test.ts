@@ -1,6 +1,6 @@
 /**
- * Tests peer discovery over real TLS. Nodes know the founders' names and some seed addresses, but not which node is at which
- * address.
+ * Tests peer discovery over real TLS. Nodes know the names of the founding members and some seed addresses, but not which node is
+ * at which address.
  */
 import { createServer, type Socket } from "node:net";
 import { afterEach, beforeEach, expect, it } from "vitest";
@@ -85,7 +85,7 @@ it("Nodes that announce an unreachable address, as pods that know only their hos
   await form([back, ...others]);
 });
 
-it("Nodes tolerate seeds that point to themselves, are unreachable, or have another cluster token, and the node with that token logs the mismatch", async () => {
+it("Nodes form a cluster even if some seeds are their own address, are unreachable or have another cluster token, and the node with the other token logs the mismatch", async () => {
   const lookUp = (): readonly string[] => Object.values(addresses);
   const nodes = [await start("node-4", lookUp, { clusterToken: "another" })];
   for (const name of FOUNDERS) nodes.push(await start(name, lookUp));
@@ -124,7 +124,7 @@ it("A new node with the join-token may ask to join without an invitation, and a 
   await expect(joining).rejects.toThrow(/stopped/);
 });
 
-it("Continuous change notifications from the seed source neither starve lookups nor cause one lookup each", async () => {
+it("A stream of change notifications from the seed source does not block seed lookups, and does not cause one lookup per notification", async () => {
   const discovery = { founders: FOUNDERS, joinToken: () => "" };
   let lookups = 0;
   let notify: () => void = () => undefined;
@@ -152,7 +152,7 @@ it("Continuous change notifications from the seed source neither starve lookups 
   expect(notifications).toBeGreaterThan(lookups);
 });
 
-it("A node limits its concurrent inquiries to seed addresses, and times out an inquiry that gets no reply", async () => {
+it("A node limits its concurrent discovery connections to seed addresses, and times out a connection that gets no reply", async () => {
   const inquiriesMax = 3;
   const open = new Set<Socket>();
   let most = 0;
@@ -169,19 +169,20 @@ it("A node limits its concurrent inquiries to seed addresses, and times out an i
   const port = Number(addresses["node-4"].split(":")[1]);
   await new Promise<void>((resolve) => silent.listen(port, "127.0.0.1", resolve));
   const lookUp = (): readonly string[] => Array.from({ length: 10 }, () => addresses["node-4"]);
-  // The timeout is long, because a stall beyond it could make an inquiry time out, restart and time out again in one tick.
+  // The handshake timeout is a full second, because a process stall longer than the timeout could make a connection time out,
+  // restart and time out again in one tick.
   const few = { ...limits, inquiriesMax, handshakeTimeoutMs: 1000 };
   const node = await start("node-0", lookUp, { limits: few });
   await fixture.eventWaiter.until(() => all >= 10);
   await node.network.stop();
   for (const socket of open) socket.destroy();
   await new Promise((resolve) => silent.close(resolve));
-  // The server may see one connection close only after the next has opened.
+  // The upper bound is loose, because the server may notice that one connection has closed only after the next has opened.
   expect(most).toBeGreaterThanOrEqual(inquiriesMax);
   expect(most).toBeLessThan(2 * inquiriesMax + 1);
 });
 
-it("A removed node that still responds at a seed address is not treated as a peer again", async () => {
+it("A removed node that still responds at a seed address does not become a peer again, so its later shutdown is not reported", async () => {
   let lookups = 0;
   const all = (): readonly string[] => FOUNDERS.map((name) => addresses[name]);
   const nodes = [

@@ -31,7 +31,10 @@ afterEach(() => {
   return fixture.close();
 });
 
-/** Starts a single-node group that echoes each body. It ignores "ignore", and replies to a number with that many bytes. */
+/**
+ * Starts a single-node shard that echoes the body of each request. It does not reply to the body "ignore", and replies to a number
+ * with that many bytes.
+ */
 async function start(name: string, changes: NodeChanges = {}, files?: TlsFiles): Promise<TestNode> {
   const node = await fixture.node(name, files ?? (await fixture.nodeFiles(name)), {}, changes);
   await node.network.start();
@@ -86,7 +89,7 @@ function framed(message: Buffer, length = message.length): Buffer {
 }
 
 describe("requests between shards", () => {
-  it("arrive in order on one link, with their bytes and the sender's name", async () => {
+  it("arrive intact and in order over one link, together with the sender's name", async () => {
     const [a, b] = [await start("a"), await start("b")];
     const bodies = Array.from({ length: 200 }, (_, i) => ({ i, bytes: Buffer.alloc(i * 300, i) }));
     const outcomes = await Promise.all(bodies.map((body) => ask(a, b, body)));
@@ -134,7 +137,7 @@ describe("requests between shards", () => {
     expect(a.network.counters.dials).toBe(1);
   });
 
-  it("are not sent without certificates, to a node that does not listen, or to one that has stopped", async () => {
+  it("are not sent if the sender has no certificates, or if the target does not serve shard requests or has stopped", async () => {
     const a = await start("a");
     const b = await fixture.node("b", await fixture.nodeFiles("b"), {});
     await b.network.start();
@@ -193,13 +196,13 @@ describe("a link between shards is refused", () => {
     expect(received.filter(({ body }) => body === "refused")).toEqual([]);
   });
 
-  it("S31: if the dialed node has another node's certificate", async () => {
+  it("if the dialed node has another node's certificate (S31)", async () => {
     const [a, b] = [await start("a"), await start("b")];
     expect(await ask(a, b, "refused", { name: "c" })).toEqual(failure(/^CLUSTERDOWN/, false));
     expect(await a.refused("wrongIdentity")).toMatchObject({ side: "dialed", peer: "c" });
   });
 
-  it("S31: if the dialer claims another node's name", async () => {
+  it("if the dialing node claims another node's name (S31)", async () => {
     const b = await start("b");
     const a = await start("a", { identity: { id: crypto.randomUUID(), name: "c" } });
     expect(await ask(a, b, "refused")).toEqual(failure(/it refused the link/, false));
@@ -212,7 +215,7 @@ describe("a link between shards is refused", () => {
     expect(await ask(twin, await start("a"), "refused")).toEqual(failure(/must be unique/, false));
   });
 
-  it("S31: by either side if the certificate is from another CA", async () => {
+  it("by both the dialing and the accepting side if the other's certificate is from another CA (S31)", async () => {
     const other = await createAuthority();
     const files = await fixture.files("c", await issueNodeCertificate(other, { name: "c" }), other);
     const [b, c] = [await start("b"), await start("c", {}, files)];
@@ -225,13 +228,16 @@ describe("a link between shards is refused", () => {
     ]);
   });
 
-  it.each(["other", ""])("with the cluster token %j", async (clusterToken) => {
-    const [a, b] = [await start("a", { clusterToken }), await start("b")];
-    expect(await ask(a, b, "refused")).toEqual(failure(/cluster tokens .* differ/, false));
-    expect(b.network.refusals.wrongToken).toBe(1);
-  });
+  it.each(["other", ""])(
+    "if the dialing node has a different cluster token (%j)",
+    async (clusterToken) => {
+      const [a, b] = [await start("a", { clusterToken }), await start("b")];
+      expect(await ask(a, b, "refused")).toEqual(failure(/cluster tokens .* differ/, false));
+      expect(b.network.refusals.wrongToken).toBe(1);
+    },
+  );
 
-  it("S34: in both directions, even if it is open, once the certificate is revoked", async () => {
+  it("in both directions once the certificate is revoked, even if the link is already open (S34)", async () => {
     const authority = await fixture.authority();
     const pair = await issueNodeCertificate(authority, { name: "a" });
     const files = await withList(fixture.directory, await fixture.nodeFiles("b"), authority);
@@ -248,7 +254,7 @@ describe("a link between shards is refused", () => {
     expect(b.network.refusals.revoked).toBe(3);
   });
 
-  it("even if it is open, once peer-allowed-san excludes the node", async () => {
+  it("once peer-allowed-san excludes the node, even if the link is already open", async () => {
     let allowedSan = ["*.example.org"];
     const policy = () => ({ allowedSan, closeExpired: true });
     const pair = await issueNodeCertificate(await fixture.authority(), { name: "pod.example.org" });
@@ -262,7 +268,7 @@ describe("a link between shards is refused", () => {
     expect(await waiting).toEqual(failure(/^CLUSTERDOWN/, true));
   });
 
-  it("S33: even if it is open, once the certificate expires", async () => {
+  it("once the certificate expires, even if the link is already open (S33)", async () => {
     const b = await start("b");
     const a = await start("a");
     const waiting = ask(a, b, "ignore");
@@ -272,7 +278,7 @@ describe("a link between shards is refused", () => {
     expect(a.network.refusals.expired + b.network.refusals.expired).toBeGreaterThan(0);
   });
 
-  it("beyond the limit of shard links, and open links do not count as pending handshakes", async () => {
+  it("when the limit of shard links is reached, but open links do not count towards the limit of pending handshakes", async () => {
     const b = await start("b", { limits: { shardLinksMax: 2, pendingHandshakesMax: 1 } });
     expect(await ask(await start("a"), b, "x")).toMatchObject({ ok: true });
     expect(await ask(await start("c"), b, "x")).toMatchObject({ ok: true });
@@ -284,9 +290,17 @@ describe("a link between shards is refused", () => {
     ["an oversized hello", framed(Buffer.alloc(0), HELLO_BYTES_MAX + 1), "badFrame"],
     ["an empty frame", framed(Buffer.alloc(0)), "badFrame"],
     ["truncated MessagePack", framed(Buffer.from([0xdd, 0xff, 0xff, 0xff, 0xff])), "badFrame"],
-    ["a request first", framed(encodeMessage([2, 0, "k", 1, "c", null, "refused"])), "badFrame"],
-    ["a false proof", framed(encodeMessage([0, "a", "0".repeat(64), null])), "wrongToken"],
-    ["silence", Buffer.alloc(0), "handshakeTimeout"],
+    [
+      "a request that precedes the hello",
+      framed(encodeMessage([2, 0, "k", 1, "c", null, "refused"])),
+      "badFrame",
+    ],
+    [
+      "a hello with a false proof of the cluster token",
+      framed(encodeMessage([0, "a", "0".repeat(64), null])),
+      "wrongToken",
+    ],
+    ["silence until the handshake timeout", Buffer.alloc(0), "handshakeTimeout"],
   ] as const)("after %s", async (_what, bytes, reason) => {
     const limits = reason === "handshakeTimeout" ? { handshakeTimeoutMs: 1000 } : {};
     const b = await start("b", { limits });

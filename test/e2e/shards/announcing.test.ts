@@ -1,4 +1,4 @@
-/** The addresses to which a sharded cluster sends its clients, and what sharding does to Sentinel clients. */
+/** Tests the addresses to which a sharded cluster redirects its clients, and how sharding affects Sentinel clients. */
 import { readFileSync } from "node:fs";
 import { expect, onTestFinished, test } from "vitest";
 import { FERRITE, type TestCluster } from "../harness/cluster.ts";
@@ -37,7 +37,7 @@ test("MOVED uses the announced TLS port, and writes an IPv6 address without brac
   expect(nodes).toContain(` 127.0.0.1:${tlsPorts[0]}@`);
 });
 
-test("adding a shard stops service for Sentinel clients only after the operator confirms it", async () => {
+test("adding a shard, which ends service for Sentinel clients, is refused until the operator confirms it with --end-sentinel", async () => {
   const cluster = new ShardedCluster();
   onTestFinished(() => cluster.close());
   const first = await cluster.prepareShard({ nodes: 3 });

@@ -10,7 +10,7 @@ import { JOIN_TOKEN, ShardedCluster } from "../harness/sharded-cluster.ts";
 
 const STRINGS = 10_000;
 const KEYS = STRINGS + 3;
-/** Enough for a list or a stream to be imported in parts. */
+/** Enough elements that a list or a stream is imported in several parts. */
 const ELEMENTS = 3000;
 
 let cluster: ShardedCluster;
@@ -102,7 +102,7 @@ it("An import succeeds while slots move, and an export during a slot move contai
   await expectSameAsPlain("sharded.rdb");
 });
 
-it("An import with --scan refuses a non-empty cluster and reports the key count of all shards, and writes every key with --on-conflict replace", async () => {
+it("An import with --scan refuses a non-empty cluster, naming the total key count of all shards, unless --on-conflict replace is given", async () => {
   const words = [
     "import",
     "--scan",
@@ -114,7 +114,7 @@ it("An import with --scan refuses a non-empty cluster and reports the key count 
   expect(await ferrite(...words, "--on-conflict", "replace")).toContain(`${KEYS} keys written`);
 });
 
-it("A backup is a set of files that are kept, verified and exported together", async () => {
+it("A backup has one file per shard, and these files are pruned, verified and exported as one set", async () => {
   await cluster.call(
     "ACL",
     "SETUSER",
@@ -185,8 +185,8 @@ it("A restored cluster has all keys and users, and does not affect the original 
   try {
     for (let id = 0; id < 3; id++)
       await ferrite("restore", folder, ...(await copy.prepareShard()).flags(0));
-    // Point the restored shard 1 at the original cluster first. It must be refused, although it has the same certificates, names
-    // and join token.
+    // First point the restored shard 1 at the original cluster. That cluster must refuse it, although it has the same certificates,
+    // names and join token as the original shard 1.
     copy.shards[1].spawn(0, { "first-shard": cluster.shards[0].peers(), "join-token": JOIN_TOKEN });
     await copy.shards[1].says(0, "another group is shard 1");
     await copy.shards[1].end(0, "SIGTERM");
@@ -206,7 +206,7 @@ it("A restored cluster has all keys and users, and does not affect the original 
   }
 });
 
-it("One lost shard is restored into the running cluster", async () => {
+it("A single lost shard can be restored from a backup while the other shards keep running", async () => {
   const keys = await keysOf(cluster);
   const lost = cluster.shards[1];
   await lost.end(0, "SIGKILL");
@@ -223,7 +223,7 @@ it("One lost shard is restored into the running cluster", async () => {
   expect(await keysOf(cluster)).toEqual(keys);
 });
 
-it("After the first shard is restored, the other shards rejoin it", async () => {
+it("After shard 0 is restored from a backup, the other shards rejoin it and adopt its users", async () => {
   const keys = await keysOf(cluster);
   const [first, second] = cluster.shards;
   await cluster.call("ACL", "SETUSER", "after-the-backup", "on");
@@ -240,7 +240,7 @@ it("After the first shard is restored, the other shards rejoin it", async () => 
   expect(await second.call(0, "ACL", "USERS")).not.toContain("after-the-backup");
 });
 
-it("A shard restored from before a slot move loses only the slots gained since, and `shard repair` needs confirmation to serve them again", async () => {
+it("A shard restored from an older backup loses only the slots that it gained after the backup, and `shard repair` serves them again only after confirmation", async () => {
   const [first, second] = cluster.shards;
   const keys = await keysOf(cluster);
   const [[gained], [given]] = (await Promise.all(

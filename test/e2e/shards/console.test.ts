@@ -1,13 +1,13 @@
-/** The console's data views in a browser, on a sharded cluster with very large values. */
+/** Tests the web console's data views in a browser, on a sharded cluster with very large values. */
 import type { Browser } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { ConsoleUser, launchBrowser, mayBeSkipped, PASSWORD } from "../harness/browser.ts";
 import { ShardedCluster } from "../harness/sharded-cluster.ts";
 
-/** With this version, CLIENT LIST counts the commands and bytes of each client. */
+/** When this Redis version is announced, CLIENT LIST includes each client's command and byte counts, which a test below needs. */
 const settings = { "announce-redis-version": "8.6.0" };
 
-describe.skipIf(mayBeSkipped)("The console of a sharded cluster", () => {
+describe.skipIf(mayBeSkipped)("The web console of a sharded cluster", () => {
   let cluster: ShardedCluster;
   let browser: Browser;
   let user: ConsoleUser;
@@ -22,7 +22,7 @@ describe.skipIf(mayBeSkipped)("The console of a sharded cluster", () => {
     await call(`acl setuser ops on >${PASSWORD} ~* +@all`);
     await call(`acl setuser reader on >${PASSWORD} ~item:* +@read`);
     for (let at = 0; at < 20; at++) await call(`hset item:${at} name tea`);
-    // The tests use the console of shard 0, so these keys are remote.
+    // The tests use the console of shard 0, so check that these keys belong to the other shard.
     expect([await cluster.ownerOf("{a}"), await cluster.ownerOf("item:1")]).toEqual([1, 1]);
   });
   afterAll(async () => {
@@ -63,7 +63,7 @@ describe.skipIf(mayBeSkipped)("The console of a sharded cluster", () => {
     expect(await user.run("FERRITE.STATUS")).toContain("s1n1");
   });
 
-  it("applies a read-only user's rules on the other shard", async () => {
+  it("enforces a read-only user's ACL rules for keys on another shard", async () => {
     await call("set {a}payroll secret");
     await open("reader");
     await user.show("item:1", "name");
@@ -160,7 +160,7 @@ describe.skipIf(mayBeSkipped)("The console of a sharded cluster", () => {
     async () => {
       // Deletes the large values, because they would make the console take a larger sample.
       await call("del {a}string {a}json");
-      // The shards get different numbers of keys, so each sample has its own weight.
+      // The shards get different numbers of keys, so the estimate is right only if it weights each shard's sample separately.
       for (const [tag, count] of [
         ["{a}", 20_000],
         ["{b}", 5000],

@@ -1,4 +1,7 @@
-/** Shards that keep running without the first shard, and cluster-wide changes that a shard misses. Uses real processes. */
+/**
+ * Tests shards that keep running while the first shard, which coordinates the cluster, is down, and cluster-wide changes that a
+ * shard misses. Uses real processes.
+ */
 import { afterEach, expect, test } from "vitest";
 import { until } from "../harness/cluster.ts";
 import { RespError } from "../harness/resp-client.ts";
@@ -13,7 +16,7 @@ let cluster: ShardedCluster;
 
 afterEach(() => cluster.close());
 
-test("all shards share the search dialect, and ACL rules with newer categories such as @bloom", async () => {
+test("all shards share the search-default-dialect setting, and ACL rules with newer categories such as @bloom", async () => {
   cluster = await ShardedCluster.start({ settings });
   const [first, second] = cluster.shards;
   const dialect = "search-default-dialect";
@@ -57,7 +60,7 @@ test("CONFIG SET changes every shard, including a shard that joins later with a 
   expect(await cluster.shards[1].call(0, "OBJECT", "ENCODING", "{a}hash")).toBe("hashtable");
 });
 
-test("flushing a shard keeps the search indexes", async () => {
+test("FLUSHALL on one shard keeps the search indexes and the other shard's documents", async () => {
   cluster = await ShardedCluster.start({ settings });
   expect(await cluster.call("FT.CREATE", "names", "SCHEMA", "name", "TAG")).toBe("OK");
   for (const key of ["{a}", "{b}"]) await cluster.call("HSET", key, "name", "x");
@@ -95,7 +98,7 @@ test("a shard serves its keys only while it is in contact with a majority of the
   await until("shard 0 serves", async () => (await get(0)) === null);
 });
 
-test("with acl-isolated-shards set to serve, a shard serves while the first shard is down, also after a restart, and its users still expire", async () => {
+test("with `acl-isolated-shards serve`, a shard keeps serving while the first shard is down, even across a restart, and its users still expire", async () => {
   cluster = await ShardedCluster.start({ settings: serving });
   const [first, second] = cluster.shards;
   expect(await second.call(0, "CONFIG", "GET", "acl-isolated-shards")).toContain("serve");
@@ -115,7 +118,7 @@ test("with acl-isolated-shards set to serve, a shard serves while the first shar
   await second.says(0, "keeps serving with the users that it last knew");
 });
 
-test("with acl-isolated-shards set to serve, a change that a shard misses is committed, reported, and applied when the shard returns", async () => {
+test("with `acl-isolated-shards serve`, a cluster-wide change that a stopped shard misses is committed with an INCOMPLETE reply, and applied when the shard returns", async () => {
   cluster = await ShardedCluster.start({ settings: serving });
   const [first, second] = cluster.shards;
   await second.end(0, "SIGKILL");

@@ -1,4 +1,7 @@
-/** A cluster with data becomes the first shard, and shares its users only with the Raft groups that it admits as shards. */
+/**
+ * Tests how an existing cluster becomes the first shard of a sharded cluster. It must share its users only with the Raft groups
+ * that it admits as shards.
+ */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
@@ -10,7 +13,7 @@ let cluster: ShardedCluster;
 
 afterEach(() => cluster.close());
 
-test("an existing cluster admits an invited, empty Raft group as a shard, restarts with that shard, and removes it again", async () => {
+test("an existing cluster admits only an invited, empty Raft group as a shard, survives a restart with that shard, and can remove it again", async () => {
   cluster = await ShardedCluster.start({ shards: 1 });
   const [first] = cluster.shards;
   const keys = Array.from({ length: 100 }, (_, index) => `key${index}`);
@@ -57,8 +60,8 @@ test("an existing cluster admits an invited, empty Raft group as a shard, restar
 
   expect(await second.call(0, "SAVE")).toBe("OK");
   await Promise.all([first.end(0, "SIGKILL"), second.end(0, "SIGKILL")]);
-  // The group's log records that it is an additional shard. That overrides the setting, so it does not serve without the first
-  // shard.
+  // The group's Raft log records that it is an additional shard. That record overrides `shard-id 0`, so the node still refuses to
+  // serve without the first shard.
   const logged = second.log(0).length;
   second.spawn(0, { "shard-id": "0" });
   await until("the node reports the missing first shard", () =>

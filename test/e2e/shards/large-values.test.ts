@@ -1,9 +1,9 @@
-/** A small version of `pnpm bench shards --only large`. */
+/** Runs the benchmark `pnpm bench shards --only large` at a small scale. */
 import { expect, it, onTestFinished } from "vitest";
 import { moveLargeValues } from "../../bench/shards/large-move.ts";
 import { ShardedCluster } from "../harness/sharded-cluster.ts";
 
-it("a list that exceeds the frame limit and a large string move intact to another shard while clients write to them", async () => {
+it("a list that is larger than peer-frame-bytes-max, and a large string, move intact to another shard while clients write to them", async () => {
   const settings = { "peer-frame-bytes-max": "2mb", "proto-max-bulk-len": "1mb" };
   const cluster = await ShardedCluster.start({ settings });
   onTestFinished(() => cluster.close());

@@ -13,7 +13,7 @@ import { clusterOffsets } from "../harness/dev-ports.ts";
 import { runProgram } from "../harness/program.ts";
 import { RespClient, RespError, type RespValue } from "../harness/resp-client.ts";
 
-/** These keys hash to slots 3300 and 15495. */
+/** These keys hash to slots 3300 and 15495, so with two shards they belong to different shards. */
 const LOW_KEY = "b";
 const HIGH_KEY = "a";
 
@@ -46,7 +46,7 @@ async function withDev(words: string, work: (printed: string) => Promise<void>):
   }
 }
 
-it("`ferrite dev` grows from one shard to two and keeps its data, supports a drill on one shard, and refuses to shrink", async () => {
+it("`ferrite dev` keeps its data when it grows from one shard to two, supports `ferrite drill` on one shard, and refuses to shrink", async () => {
   const port = await freePortBase(clusterOffsets(2));
   const common = `--nodes 1 --base-port ${port} --set log-segment-bytes=1mb`;
   const ferrite = (words: string): ReturnType<typeof runProgram> =>

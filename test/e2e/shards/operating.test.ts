@@ -12,7 +12,7 @@ function ferrite({ port }: TestNode, words: string, environment = {}): Promise<P
   return runProgram(process.execPath, [FERRITE, ...words.split(" "), ...where], { environment });
 }
 
-it("adds, rebalances, diagnoses and removes a shard", async () => {
+it("an operator can add, rebalance, diagnose and remove a shard with the CLI", async () => {
   const cluster = await ShardedCluster.start({ shards: 1 });
   onTestFinished(() => cluster.close());
   for (const key of KEYS) await cluster.call("SET", key, key);
@@ -20,7 +20,8 @@ it("adds, rebalances, diagnoses and removes a shard", async () => {
   const [first, other] = cluster.nodes;
 
   second.spawn(0);
-  // The node cannot check a password yet, but the doctor still finds the reason.
+  // A node that has not joined yet cannot check passwords. `ferrite doctor` must still report why it has not joined, with or
+  // without a password.
   for (const environment of [{}, { FERRITE_PASSWORD: "any-password" }]) {
     await eventually(async () => {
       const { output } = await ferrite(other, "doctor", environment);
@@ -31,7 +32,7 @@ it("adds, rebalances, diagnoses and removes a shard", async () => {
   expect(added).toMatchObject({ exitCode: 0, output: expect.stringContaining("CROSSSLOT") });
   expect(added.output).toContain("shard 1 has joined");
   await second.ready(0);
-  // Repeating the command leaves no open invitation, with which another group could replace the shard.
+  // Repeating the command must not leave an open invitation, because another Raft group could use it to replace the shard.
   expect(await ferrite(first, "shard add 1 s1n1")).toMatchObject({ exitCode: 0 });
   expect((await cluster.list())?.shards[1].invited).toEqual([]);
 

@@ -6,7 +6,10 @@ import { RespError, type RespClient } from "../harness/resp-client.ts";
 import { ShardedCluster } from "../harness/sharded-cluster.ts";
 
 const STALENESS_MS = 2000;
-/** LOW is in the lower half of the slots, which stays with the first shard. HIGH is in the upper half. */
+/**
+ * Hash tags. LOW maps to the lower half of the slots, which belongs to the first shard. HIGH maps to the upper half, which belongs
+ * to the second.
+ */
 const LOW = "{b}";
 const HIGH = "{a}";
 
@@ -37,7 +40,7 @@ beforeAll(async () => {
 
 afterAll(() => cluster.close());
 
-describe("requests", () => {
+describe("in a sharded cluster,", () => {
   test("a shard serves its own keys, and redirects commands for other keys without running them", async () => {
     expect(await first.call("SET", LOW, "1")).toBe("OK");
     expect(await first.call("SET", HIGH, "1")).toEqual(moved(HIGH, 1));
@@ -69,14 +72,14 @@ describe("requests", () => {
     ["SORT", LOW, "BY", "weight:*"],
     ["FT.DROPINDEX", "index", "DD"],
   ])(
-    "%s cannot access other databases, or keys that the command does not name",
+    "%s is refused if it involves another database, or keys that the command does not name",
     async (...words) => {
       expect(await first.call(...words)).toMatchObject(error(/cluster mode/i));
     },
   );
 });
 
-describe("state that all shards share", () => {
+describe("across shards,", () => {
   test.each([0, 1])(
     "a user change made at shard %i is in effect at the other shard by the time OK is returned",
     async (at) => {
@@ -119,7 +122,7 @@ describe("a slot move", () => {
   const key = (name: string): string => `{moving}${name}`;
   const IDEMPOTENT_ADD = ["XADD", key("stream"), "IDMP", "producer", "message", "*", "f", "v"];
 
-  test("keeps values of every type, expiry and fencing tokens, and redirects blocked clients", async () => {
+  test("preserves values of every type and their expiry times, keeps fencing tokens increasing, and redirects blocked clients", async () => {
     const from = await cluster.ownerOf(key(""));
     const [source, target] = from === 0 ? [first, second] : [second, first];
     const many = Array.from({ length: 3000 }, (_, index) => String(index));
@@ -156,7 +159,8 @@ describe("a slot move", () => {
       ["JSON.GET", key("json")],
     ];
     const before = await Promise.all(source.pipeline(reads));
-    // Makes more changes at the source than the move will cause at the target, so that the source's fencing tokens are higher.
+    // Fencing tokens grow with a shard's number of changes. These writes put the source far ahead of the target, so the target's
+    // next token would be lower if the move did not account for that.
     await Promise.all(
       source.pipeline(Array.from({ length: 20_000 }, () => ["INCR", key("counter")])),
     );
@@ -191,7 +195,7 @@ describe("a slot move", () => {
     expect(await sizes()).toBe(size);
   });
 
-  test("redirects all requests of a pipeline after the cutover, and redirects a transaction as a unit", async () => {
+  test("redirects every pipelined request from the moment that the slot changes owner, and redirects a queued transaction as a whole", async () => {
     const counter = "{pipelined}n";
     const from = await cluster.ownerOf(counter);
     const [writer, queuing] = [
@@ -221,7 +225,7 @@ describe("a slot move", () => {
   });
 });
 
-test("while the first shard is down, the second refuses ACL changes at once, and all requests after acl-max-staleness-ms", async () => {
+test("while the first shard is down, the second shard refuses ACL changes immediately, and refuses all requests after acl-max-staleness-ms", async () => {
   await cluster.shards[0].end(0, "SIGKILL");
   expect(await second.call("ACL", "SETUSER", "late")).toMatchObject(
     error(/^(CLUSTERDOWN|UNKNOWNOUTCOME) /),

@@ -72,7 +72,7 @@ beforeAll(async () => {
     expect(await cluster.call(...words.split(" "))).toBe("OK");
     expect(await plain.call(0, ...words.split(" "))).toBe("OK");
   }
-  // Each shard takes its own keys and redirects the others.
+  // Send all writes to every shard. Each shard stores its own keys and replies MOVED to the rest.
   for (const group of [plain, ...cluster.shards]) await ask(group, writes);
 });
 afterAll(() => Promise.all([cluster?.close(), plain?.close()]));
@@ -110,7 +110,7 @@ async function searchAll(group: TestCluster): Promise<RespValue[]> {
   });
 }
 
-it("Any node replies as an unsharded cluster does, in RESP2 and RESP3", async () => {
+it("Every shard gives the same search replies as an unsharded cluster, in RESP2 and RESP3", async () => {
   const expected = await searchAll(plain);
   expect(expected.filter((reply) => reply instanceof RespError)).toHaveLength(2);
   const bytes = await resp3(plain);
@@ -124,7 +124,7 @@ it("Any node replies as an unsharded cluster does, in RESP2 and RESP3", async ()
   }
 });
 
-it("Every shard searches with the user's permissions", async () => {
+it("A search applies the user's key permissions on every shard", async () => {
   const commands = [["AUTH", "few", "a-long-password"], search("*", "NOCONTENT LIMIT 0 1000")];
   const expected = await ask(plain, commands);
   expect(expected[1]).toHaveLength(1 + 111);

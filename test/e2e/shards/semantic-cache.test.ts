@@ -26,7 +26,7 @@ beforeAll(async () => {
   writeFileSync(join(first.directory, "tokens"), `shop user=shop ${SHOP}`, { mode: 0o600 });
   await cluster.startShard(0);
   await first.newestLevel();
-  // Half of the entries are inserted before the second shard is added.
+  // Half of the entries are inserted before the second shard is added, so that some of them have to move.
   for (let at = 0; at < ENTRIES / 2; at++) ids.push(await insert(0, entry(at)));
   await cluster.addShard();
   await cluster.rebalance();
@@ -34,7 +34,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster?.close());
 
-/** The embeddings of neighboring entries are 0.05 radians apart. */
+/** Returns the embedding of entry number `at`. The embeddings of neighboring entries are 0.05 radians apart. */
 function direction(at: number): number[] {
   return [Math.cos(at / 20), Math.sin(at / 20), 0];
 }
@@ -194,7 +194,7 @@ it("Queries, inserts and deletes succeed while slots move", async () => {
   await expectAllFound(2);
 });
 
-it("The status lists the shards", async () => {
+it("GET /cluster/status lists the shards with their leaders and members", async () => {
   await eventually(async () => {
     const [, { sharding }] = await ask(1, "GET /cluster/status");
     const shards = [0, 1, 2].map((id) => ({
@@ -207,7 +207,7 @@ it("The status lists the shards", async () => {
 });
 
 it.skipIf(!existsSync(CHROMIUM) && process.env["CI"] !== "true")(
-  "The console shows the shards and follows a redirection",
+  "The web console lists the shards, and follows a MOVED redirection at its prompt",
   async () => {
     await cluster.call("ACL", "SETUSER", "ops", "on", ">a-long-password", "~*", "+@all");
     const owner = await cluster.ownerOf("greeting");

@@ -1,4 +1,7 @@
-/** A first shard of one node and a second of three: what clients and monitoring learn of the other shard, also when its leader dies. */
+/**
+ * Uses a first shard of one node and a second shard of three. Tests what clients and monitoring learn about the second shard
+ * through the first, including after the second shard's leader dies.
+ */
 import { readFileSync } from "node:fs";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { RespClient, type RespValue } from "../harness/resp-client.ts";
@@ -44,7 +47,7 @@ beforeAll(async () => {
 
 afterAll(() => cluster.close());
 
-/** The ports of the second shard's nodes in CLUSTER SLOTS, with the master first. */
+/** Returns the ports that CLUSTER SLOTS lists for the second shard, with the master's port first. */
 async function listedPorts(client: RespClient): Promise<RespValue[]> {
   const rows = (await client.call("CLUSTER", "SLOTS")) as RespValue[][][];
   expect(rows.flatMap((row) => row.slice(0, 2))).toEqual([0, 8191, 8192, 16_383]);
@@ -88,7 +91,7 @@ test("messages published by commands, transactions and scripts reach every node 
   }
 });
 
-test("scripts and CONFIG GET show cluster mode, and the Sentinel port names no master", async () => {
+test("INFO in a script and CONFIG GET both show cluster mode, and the Sentinel port refuses to name a master", async () => {
   expect(await plain.call("EVAL", "return redis.call('INFO')", "0")).toMatch(/cluster_enabled:1/);
   expect(await plain.call("CONFIG", "GET", "cluster-enabled")).toEqual(["cluster-enabled", "yes"]);
   const sentinel = await RespClient.connect(sentinelPort);
@@ -97,7 +100,7 @@ test("scripts and CONFIG GET show cluster mode, and the Sentinel port names no m
   });
 });
 
-test("redirects follow the leader, and a shard without a quorum is reported", async () => {
+test("MOVED points to the other shard's current leader, and the metrics and CLUSTER INFO report when that shard loses its quorum", async () => {
   const leader = await expectRedirectsToLeader();
   const text = await metrics();
   for (const line of ["slots 8192", 'in_contact{shard_id="1"} 1', "move_pause_seconds_count 8"]) {
@@ -111,7 +114,8 @@ test("redirects follow the leader, and a shard without a quorum is reported", as
     (await metrics()).includes('in_contact{shard_id="1"} 0'),
   );
   expect(await metrics()).toContain('ferrite_shard_behind{shard_id="1"} 0');
-  // With two shards, the first one keeps serving. It replies once the unreachable shard must have stopped serving.
+  // With only two shards, the first one keeps serving. It acknowledges an ACL change once enough time has passed that the
+  // unreachable shard must have stopped serving.
   expect(await plain.call("ACL", "SETUSER", "late")).toBe("OK");
   expect(await metrics()).toContain('ferrite_shard_behind{shard_id="1"} 1');
   expect(await plain.call("CLUSTER", "INFO")).toMatch(/state:ok[^]*slots_pfail:8192/);

@@ -1,4 +1,7 @@
-/** A running sharded cluster without regions gets a standby region. Each shard has two voters and two additional nodes. */
+/**
+ * Adds a standby region (non-voting replicas in another location) to a running sharded cluster that has no regions yet. Each shard
+ * has two voters, and gains two standby nodes.
+ */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
@@ -36,7 +39,7 @@ beforeAll(async () => {
     settings: {
       shards: "2",
       "join-token": JOIN_TOKEN,
-      // No write may fail, even on a busy machine.
+      // These timeouts are generous, because no write may fail, even on a busy machine.
       "election-timeout-ms": "3000",
       "acl-max-staleness-ms": "60000",
     },
@@ -89,7 +92,7 @@ it("when a learner changes its region, the list of nodes that is announced to cl
   await expect.poll(() => announcedPorts(east[0]), WAIT).toEqual(portsOf(east));
 });
 
-it("a planned region switch uses the new regions, and no write fails or is lost", async () => {
+it("a planned switch to the standby region works with regions that were set at run time, and no write fails or is lost", async () => {
   const result = await ferrite("standby", "switch", "west", "--port", String(east[0].port));
   expect(result.output, result.errorOutput).toContain("with the voters s0n3, s0n4, s1n3, s1n4");
   await writers.advance(20);

@@ -1,4 +1,7 @@
-/** An unsharded cluster with a standby region: what clients and operators see, a planned switch, and a promotion. */
+/**
+ * Tests an unsharded cluster with a standby region (non-voting replicas in another location): what clients and operators see, a
+ * planned switch of regions, and a promotion after the primary region is lost.
+ */
 import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
@@ -35,21 +38,21 @@ async function votersAt(node: RegionNode) {
   return members.flatMap(({ name, role }) => (role === "learner" ? [] : name)).toSorted();
 }
 
-/** The nodes whose client port appears in a reply. */
+/** Returns the names of the nodes whose client port appears in a reply. */
 function namedIn(reply: unknown) {
   const text = JSON.stringify(reply);
   return namesOf([...east, ...west].filter(({ port }) => new RegExp(`\\b${port}\\b`).test(text)));
 }
 
 describe("a standby node", () => {
-  it("is announced to cluster clients only in its own region", async () => {
+  it("appears in CLUSTER NODES, SLOTS and SHARDS only on the nodes of its own region", async () => {
     for (const topic of ["NODES", "SLOTS", "SHARDS"]) {
       expect(namedIn(await call(east[1], "CLUSTER", topic)), topic).toEqual(namesOf(east));
       expect(namedIn(await call(west[1], "CLUSTER", topic)), topic).toHaveLength(6);
     }
   });
 
-  it("is not announced to Sentinel clients, even by a node that has not connected to it since its start", async () => {
+  it("is not announced to Sentinel clients, even by a node that has not been connected to it since restarting", async () => {
     const [port] = await freePorts(1);
     const [{ shard, index }] = east;
     await shard.end(west[2].index, "SIGTERM");
@@ -76,7 +79,7 @@ describe("a standby node", () => {
     await shard.ready(west[2].index);
   });
 
-  it("serves linearizable reads by default, and holds no lease that writes would wait for", async () => {
+  it("serves linearizable reads by default, and holds no read lease that writes would have to wait for", async () => {
     for (let count = 1; count <= 50; count++) {
       await call(east[0], "SET", "counted", String(count));
       expect(await call(west[count % 3], "GET", "counted")).toBe(String(count));
@@ -146,7 +149,7 @@ describe("a standby node", () => {
     expect([writers.errors, await writers.missingAt(west[0])]).toEqual([[], []]);
   });
 
-  it("can be promoted only after the primary region is lost, and the new cluster then excludes the old region", async () => {
+  it("can be promoted only after the primary region is lost, and the resulting new cluster excludes the old region's nodes", async () => {
     const [{ shard }] = east;
     const yes = await regions.confirmation();
     expect((await regions.promote(west[0], ...yes)).errorOutput).toContain("standby switch west");
@@ -188,7 +191,7 @@ describe("a standby node", () => {
     );
     expect(await call(west[0], "SET", "last", "new")).toBe("OK");
 
-    // The nodes of the old region restart and then stop themselves. The remaining standby node joins the new cluster.
+    // When the old region's nodes restart, they must shut themselves down. The remaining standby node must join the new cluster.
     for (const node of [...east, west[2]]) regions.spawn(node);
     await until("the old members have stopped", () =>
       east.every(({ index }) => shard.log(index).includes("has been promoted in place of")),
@@ -203,7 +206,7 @@ describe("a standby node", () => {
     );
   });
 
-  it("admits a wiped node of the old region only by invitation, despite its join token", async () => {
+  it("that was promoted admits a wiped node of the old region only by invitation, even though that node has the join token", async () => {
     const [{ shard, index, name, dataDir }] = east;
     await regions.destroy("east");
     rmSync(dataDir, { recursive: true });
@@ -212,7 +215,7 @@ describe("a standby node", () => {
     await until("the node asks to join", () =>
       shard.log(west[0].index).slice(loggedBefore).includes("A node asks to join"),
     );
-    // If no invitation were needed, the join request would be proposed within a second.
+    // Wait long enough to be sure: if no invitation were needed, the node would be added within a second.
     await pause(2500);
     expect((await status(west[0])).members).toHaveLength(3);
     expect((await regions.ferrite(west[0], "member", "add", name, "--learner")).exitCode).toBe(0);
