@@ -45,6 +45,7 @@ describe("the simulated cluster", () => {
     const part = await simulate({ seed: 5, strikesMax: Math.floor(whole.strikes / 2) });
     expect(part.problems).toEqual([]);
     expect(part.strikes).toBeLessThanOrEqual(whole.strikes);
+    expect(part.traceHash).not.toBe(whole.traceHash);
     expect((await simulate({ seed: 5, strikesMax: Infinity })).traceHash).toBe(whole.traceHash);
   });
 

@@ -122,9 +122,8 @@ describe("the permission check of keys", () => {
   it("handles keys that contain newlines, NUL bytes and invalid UTF-8 (D10)", () => {
     const key = "app:\n\0\xff\xfe";
     expect(verdict(["+get", "~app:*"], { command: "get", keys: [key] })).toBe(Verdict.Allowed);
-    expect(verdict(["+get", "~app:\n*"].slice(0, 1), { command: "get", keys: [key] })).toBe(
-      Verdict.Key,
-    );
+    expect(verdict(["+get", "~app:????"], { command: "get", keys: [key] })).toBe(Verdict.Allowed);
+    expect(verdict(["+get", "~app:?"], { command: "get", keys: [key] })).toBe(Verdict.Key);
   });
 
   it("allows a command that reads all keys only if one selector grants both the command and read access to all keys", () => {
