@@ -251,21 +251,18 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
     expect(renderChart(...BASE, "maxdisk=null")).toEqual(renderChart(...BASE));
   });
 
-  test.each(["yes", "true"])(
-    "make the probes and Prometheus use TLS if http-tls is %s",
-    (value) => {
-      const chart = renderChart(`settings.http-tls=${value}`, "monitoring.enabled=true");
-      const probe = { httpGet: { scheme: "HTTPS" } };
-      expect(containerOf(chart)).toMatchObject({
-        startupProbe: probe,
-        livenessProbe: probe,
-        readinessProbe: probe,
-      });
-      expect(chart.find(({ kind }) => kind === "ServiceMonitor")?.spec).toMatchObject({
-        endpoints: [{ scheme: "https", tlsConfig: { ca: { secret: { name: "ferrite-tls" } } } }],
-      });
-    },
-  );
+  test.each(["yes", "true"])("use TLS for probes and metrics if http-tls is %s", (value) => {
+    const chart = renderChart(`settings.http-tls=${value}`, "monitoring.enabled=true");
+    const probe = { httpGet: { scheme: "HTTPS" } };
+    expect(containerOf(chart)).toMatchObject({
+      startupProbe: probe,
+      livenessProbe: probe,
+      readinessProbe: probe,
+    });
+    expect(chart.find(({ kind }) => kind === "ServiceMonitor")?.spec).toMatchObject({
+      endpoints: [{ scheme: "https", tlsConfig: { ca: { secret: { name: "ferrite-tls" } } } }],
+    });
+  });
 
   test("expose the semantic cache's port in the Service and the network policy", () => {
     const chart = renderChart("answers.enabled=true", "http.tokensSecret=ferrite-http");
@@ -300,14 +297,11 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
     { values: ["service.sessionAffinity=None"], affinity: "None" },
     { values: ["service.type=LoadBalancer"], affinity: "None" },
     { values: ["service.type=NodePort", "service.sessionAffinity=ClientIP"], affinity: "ClientIP" },
-  ])(
-    "give the Service the session affinity $affinity for the values $values",
-    ({ values, affinity }) => {
-      const { spec } = comparable(renderChart(...values))["Service ferrite"] as Manifest;
-      expect(spec).toMatchObject({ sessionAffinity: affinity });
-      expect(Object.hasOwn(spec as object, "sessionAffinityConfig")).toBe(affinity === "ClientIP");
-    },
-  );
+  ])("set the Service's affinity to $affinity with $values", ({ values, affinity }) => {
+    const { spec } = comparable(renderChart(...values))["Service ferrite"] as Manifest;
+    expect(spec).toMatchObject({ sessionAffinity: affinity });
+    expect(Object.hasOwn(spec as object, "sessionAffinityConfig")).toBe(affinity === "ClientIP");
+  });
 
   test("are unchanged if the semantic cache's values are missing, as in an upgrade from an older chart", () => {
     expect(renderChart(...BASE, "answers=null", "semanticCache=null")).toEqual(
