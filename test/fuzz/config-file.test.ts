@@ -127,7 +127,7 @@ describe("A mutated configuration file", () => {
     }
   });
 
-  test("fails the checks if the parser throws an unexpected error, is slow, reports a wrong line number or echoes a password (canary)", () => {
+  test("is reported by checkFile when a deliberately faulty parser throws an unexpected error, is slow, gives a wrong line number or reveals a password", () => {
     const refusing =
       (source: string, text: string): Parse =>
       () => {
@@ -151,7 +151,7 @@ describe("A mutated configuration file", () => {
     expect(checkFile(slow, "a").problem).toMatch(/^it took/);
   });
 
-  test("is generated from settings that are all documented, and three generated files cover more than half of the settings", () => {
+  test("is based on a random selection of settings: every setting is documented, and three selections together cover more than half of the settings", () => {
     const path = fileURLToPath(new URL("../../docs/reference/configuration.md", import.meta.url));
     const documentation = readFileSync(path, "utf8");
     const names = Object.values(SETTINGS).map(({ name }) => name);

@@ -17,8 +17,9 @@ const ROUNDS = rounds(2000);
 const FOOTER_BYTES = 10;
 const RESTORE_MS_MAX = 1000;
 /**
- * The bytes that RESTORE may allocate per payload byte. The worst case is maximal LZF compression of one-byte elements that each
- * need a tree entry. The slack below allows for one allocator slab per block size.
+ * The maximum number of bytes that RESTORE may allocate per payload byte. The ratio is highest for one-byte elements with maximal
+ * LZF compression, because each element needs its own tree entry. GROWTH_SLACK_BYTES is added because the allocator may reserve a
+ * new slab for each block size.
  */
 const GROWTH_MAX = 200;
 const GROWTH_SLACK_BYTES = 1024 * 1024;

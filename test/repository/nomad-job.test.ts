@@ -202,7 +202,7 @@ describe.skipIf(nomad === null)("The Nomad job", () => {
     expect(lists?.EmbeddedTmpl).toMatch(/range secrets "ferrite-pki\/issuers"/);
   });
 
-  it("schedules backups to S3, and refuses a path that would vanish with the allocation", async () => {
+  it("schedules backups to S3, and refuses a local backup path, whose files would be lost when Nomad removes the allocation", async () => {
     const words = ["job", "run", "-output", "-var"];
     const { output } = await runProgram(nomad!, [...words, "s3_url=s3://bucket/", BACKUP_JOB]);
     const args: unknown = expect.arrayContaining(["backup", "s3://bucket/", "--keep=28"]);
@@ -237,7 +237,7 @@ describe("The scripts that prepare Vault and the volumes", () => {
   );
 
   it.each(["ferrite-1", "ferrite-s1-0", "ferrite-west-0"])(
-    "refuse a client name that could be mistaken for a node's: %s",
+    "refuse a client name that could be mistaken for a node name (prepare-vault.sh only): %s",
     async (name) => {
       const environment = { VAULT_ADDR: "https://vault.example.org:8200" };
       const { exitCode, errorOutput } = await runProgram(SCRIPTS[0], [name], { environment });

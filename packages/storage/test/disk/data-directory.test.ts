@@ -31,7 +31,7 @@ function holdingProgram(directory: string): string {
 }
 
 describe("the lock of a data directory", () => {
-  it("creates the directory with mode 700, and refuses a second lock with the holder's PID", () =>
+  it("creates the directory with mode 700, and a second attempt to lock it fails with an error that names the holder's PID", () =>
     withDirectory((directory) => {
       const lock = lockDataDirectory(directory);
       expect(statSync(directory).mode & 0o777).toBe(0o700);
@@ -76,7 +76,7 @@ describe("the lock of a data directory", () => {
       expect(error.message).toContain(`process ${child.pid}`);
       expect(error.message).toContain("Stop that process");
       child.kill("SIGKILL");
-      // On other platforms, a process counts as running until its parent has reaped it.
+      // On platforms other than Linux, a killed process counts as running until its parent has reaped it.
       if (process.platform !== "linux") await once(child, "exit");
       lockDataDirectory(directory).release();
     }));

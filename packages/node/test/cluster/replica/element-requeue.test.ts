@@ -30,7 +30,10 @@ const runUntilPushedBack = (): void =>
   cluster.runUntil("nothing owed", () => !node.replica.mayOweElements);
 const listOf = (words: readonly string[]): string => encodeRequest(words).toString();
 
-/** Small elements that need several writes to be pushed back, and one element that exceeds the size limit of such a write. */
+/**
+ * 40 elements that together are too large to be pushed back in one write. Element 17 alone exceeds PORTION_BYTES_MAX, the size at
+ * which such writes are split.
+ */
 const LARGE = Array.from({ length: 40 }, (_, at) =>
   String(at).padEnd(at === 17 ? PORTION_BYTES_MAX + 1 : PORTION_BYTES_MAX / 10, "."),
 );
@@ -66,7 +69,7 @@ it("a list keeps its order when blocked clients disconnect just as elements are 
   expect(write("LPOP", "q", "100")).toBe(listOf(["a", "b", "c", "d"]));
 });
 
-it("a continuous series of disconnects delays the return of a popped element to its list only briefly (limit: GIVE_BACK_GATHER_MS)", () => {
+it("a popped element is pushed back within twice GIVE_BACK_GATHER_MS, even if other blocked clients keep disconnecting", () => {
   write("RPUSH", "q", "a");
   abandon("BLPOP q 0");
   const next = waitAt(cluster, node, ["BLPOP", "q", "0"]);

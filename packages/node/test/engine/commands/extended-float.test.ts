@@ -75,7 +75,7 @@ test("Adding infinities gives infinity if their signs match, and NaN otherwise",
   expect(addExtended(parseExtended("1")!, minus)).toEqual(minus);
 });
 
-test("An integer just below a power of two keeps all 64 bits", () => {
+test("The integer 2^n - 1 is parsed exactly for n from 50 to 64, but 2^1500 - 1 is rounded up to 2^1500", () => {
   for (let bits = 50n; bits <= 64n; bits++) {
     const text = String(2n ** bits - 1n);
     expect(formatHuman(parseExtended(text)!)).toBe(text);

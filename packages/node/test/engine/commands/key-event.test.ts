@@ -13,7 +13,7 @@ it.each([
   expect(printEventClasses(readEventClasses(text)!)).toBe(shown);
 });
 
-it("notify-keyspace-events refuses an unknown letter, and its value is read back unchanged after it is written to a configuration file", () => {
+it("notify-keyspace-events refuses an unknown letter, and a valid value stays the same when it is formatted for a configuration file and parsed again", () => {
   expect(readEventClasses("KQ")).toBeNull();
   const [line] = eventClasses.fileLines!(readEventClasses("AnK")!);
   expect(readEventClasses(line)).toBe(readEventClasses("AnK"));

@@ -166,7 +166,7 @@ describe("A score", () => {
     expect(Number(high) / Number(low)).toBeCloseTo(1.5);
   });
 
-  it("is 0 for a document that matches only through a tag beyond the first 200 that a prefix expands to", async () => {
+  it("counts only the first 200 tags that match a prefix query, so documents with later tags are found with a score of 0", async () => {
     const tags = Array.from({ length: 203 }, (_, at) => ({ g: `tag${1000 + at}` }));
     const { search } = indexed("SCHEMA g TAG", ...tags);
     const reply = await search("@g:{tag*}", "NOCONTENT WITHSCORES LIMIT 199 10");

@@ -39,7 +39,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 async function applyStep(sets: SearchedSets, words: Step): Promise<void> {
   switch (words[0]) {
     case "VSIM": {
-      // `search` may wait for the worker, whereas `run` always scans the set synchronously.
+      // `search` uses the index and may wait for its worker thread, whereas `run` always scans the set synchronously.
       const found = await sets.search(...words);
       expect(found).toBe(sets.run(...words));
       return;

@@ -131,14 +131,17 @@ it("remote clients get LOADING until the users are loaded, and only then the DEN
 it.each([
   ["runs if the ACL state is stale because of slow commands", Promise.resolve(), "$1\r\nv\r\n"],
   ["is refused if the ACL state is stale because of a partition", null, `-${CUT_OFF}\r\n`],
-])("a read that was admitted and then waited behind a write %s", async (_name, delay, reply) => {
-  const test = await startTestServer();
-  const client = await test.connect();
-  test.replica.autoCommit = false;
-  client.write("SET k v\r\nGET k\r\n");
-  await until(() => test.replica.pending.length === 1);
-  Object.assign(test.access.state, { refusal: CUT_OFF, delay });
-  test.replica.commit();
-  expect(await client.expectBytes(`+OK\r\n${reply}`)).toBe(`+OK\r\n${reply}`);
-  expect(await client.ask("GET", "k")).toBe(`-${CUT_OFF}\r\n`);
-});
+])(
+  "if the ACL state becomes stale while a pipelined read waits for the write before it, the read %s",
+  async (_name, delay, reply) => {
+    const test = await startTestServer();
+    const client = await test.connect();
+    test.replica.autoCommit = false;
+    client.write("SET k v\r\nGET k\r\n");
+    await until(() => test.replica.pending.length === 1);
+    Object.assign(test.access.state, { refusal: CUT_OFF, delay });
+    test.replica.commit();
+    expect(await client.expectBytes(`+OK\r\n${reply}`)).toBe(`+OK\r\n${reply}`);
+    expect(await client.ask("GET", "k")).toBe(`-${CUT_OFF}\r\n`);
+  },
+);

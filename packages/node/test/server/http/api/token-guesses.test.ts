@@ -49,7 +49,7 @@ it("throttles a client with an outdated token, but not the other clients at its 
   expect(await connection()(TOKEN)).toEqual([200, "at once"]);
 });
 
-it("stops throttling a formerly wrong token after its first successful use", async () => {
+it("when a throttled wrong token becomes the configured token, only its first successful use is still delayed", async () => {
   const early = connection();
   for (let again = 0; again < 40; again++) await early(OLD);
   api.settings.authToken = OLD;
@@ -65,7 +65,7 @@ it("wrong guesses delay new connections, but not connections that are already au
   expect(await connection()(TOKEN)).toEqual([200, "waited"]);
 });
 
-it("delays the right token after a wrong guess on the same connection", async () => {
+it("delays the right token on an authenticated connection after 30 wrong guesses on that connection", async () => {
   const shared = connection();
   await shared(TOKEN);
   await guess(shared, 30);
@@ -83,7 +83,7 @@ it.each([
   [HTTP_LIMITS.wrongTokensMax - 1, "at once"],
   [HTTP_LIMITS.wrongTokensMax, "waited"],
 ])(
-  "when an outdated token is sent again after %d other wrong tokens, the timing of its 401 response is: %s",
+  "a client that sends an outdated token, then %d other wrong tokens, then the outdated token again gets a 401 response (timing: %s)",
   async (count, way) => {
     const ask = connection();
     await ask(OLD);
