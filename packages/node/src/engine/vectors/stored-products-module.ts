@@ -1,5 +1,5 @@
 /** `stored-products.wat`, assembled by its test: REWRITE=1 regenerates this file. */
-export const STORED_PRODUCTS_MODULE = [
+export const STORED_PRODUCTS_MODULE: string = [
   "AGFzbQEAAAABDAJgAn9/AX9gAn9/AAIUAQd2ZWN0b3JzBm1lbW9yeQIBDAwDAwIAAQcWAgdvZkJ5dGVzAAAIb2ZGbG",
   "9hdHMAAQrxAwJ1AgJ/A3tBwAAhAiACIAFqIQMDQCAC/QAEACEEIAD9AAQAIQUgBiAE/YcBIAX9hwH9ugEgBP2IASAF",
   "/YgB/boB/a4B/a4BIQYgAkEQaiECIABBEGohACACIANJDQALIAb9GwAgBv0bAWogBv0bAiAG/RsDamoL+AIDAn8CfQ",
