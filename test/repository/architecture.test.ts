@@ -3,6 +3,7 @@ import { join, posix } from "node:path";
 import { describe, expect, test } from "vitest";
 
 import { groups, modules } from "../../scripts/boundaries/rules.ts";
+import { listFiles } from "../../scripts/source-files.ts";
 import { repository } from "./planted-tree.ts";
 
 const page = readFileSync(join(repository, "ARCHITECTURE.md"), "utf8");
@@ -37,6 +38,15 @@ test("ARCHITECTURE.md draws the layers that the boundary check enforces", () => 
     .slice(1)
     .map(([group]) => [group, (modules[group] ?? []).map((layer) => layer.join(", ")).join(" > ")]);
   expect(drawn).toEqual(enforced);
+});
+
+test("a command that needs the node, such as HOTKEYS, is spread over at most five source files", () => {
+  // The console is a client of the command, so its files do not count.
+  const files = listFiles(repository, "packages", [".ts"])
+    .filter((path) => path.includes("/src/") && !path.includes("/console/"))
+    .filter((path) => /hotkeys/i.test(readFileSync(join(repository, path), "utf8")));
+  expect(files).toContain("packages/node/src/server/commands/hotkeys.ts");
+  expect(files.length, files.join("\n")).toBeLessThanOrEqual(5);
 });
 
 describe("Files that ARCHITECTURE.md names", () => {

@@ -122,6 +122,15 @@ export class CommandWatch {
     this.#chooseTimedCalls();
   }
 
+  /** Whether `chargeKeys` records anything. */
+  get chargesKeys(): boolean {
+    return this.hotKeys.isOn;
+  }
+
+  runMaintenance(): void {
+    this.hotKeys.expire();
+  }
+
   /** HOTKEYS sees only timed calls, so that the others need no check for it. */
   #chooseTimedCalls(): void {
     this.#timesAll = this.#slowMicroseconds < FINE_MICROSECONDS || this.hotKeys.isOn;

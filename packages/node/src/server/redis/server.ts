@@ -63,7 +63,7 @@ export class RespServer extends ConnectionHost {
   /** Runs the periodic checks. `start` schedules it every 250 ms. */
   runMaintenance(): void {
     this.statistics.sample(this.clock.nowMs());
-    this.watch.hotKeys.expire();
+    this.watch.runMaintenance();
     this.peakMemoryBytes = Math.max(this.peakMemoryBytes, usedMemoryBytes(this));
     this.connected.closeOverdue();
     this.connected.checkPartition(this.readiness.isCutOff());

@@ -103,7 +103,7 @@ class BlockedAnswer implements BlockedClient {
     const tookMs = performance.now() - this.#startedMs;
     const { watch } = this.#client.host;
     this.#begun = { words: watch.wordsOf(this.#command, argv), tookMs };
-    if (watch.hotKeys.isOn) this.#measuredRequest = encodeMultibulk(argv);
+    if (watch.chargesKeys) this.#measuredRequest = encodeMultibulk(argv);
   }
 
   #endWriting(): void {

@@ -287,7 +287,7 @@ export function runSearch(context: ConnectionContext, command: ReadCommand, argv
     } catch (error) {
       commandThrew(client, command, error);
     }
-    if (watch.hotKeys.isOn)
+    if (watch.chargesKeys)
       watch.chargeKeys(command, copy, client, performance.now() - startedMs, 0);
     if (client.tracking === null) return;
     // Track the keys again. A change during the wait has already used up the earlier registration.
