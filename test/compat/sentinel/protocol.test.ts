@@ -77,7 +77,7 @@ it("a Sentinel port gives TLS clients the nodes' TLS ports, and refuses plaintex
   const options = { ca: readFileSync(join(sentinels.cluster.directory, "certs", "ca.crt")) };
   const client = await RespClient.connectTls(sentinelTlsPorts[2], options);
   const admin = await RespClient.connectTls(tlsPorts[2], options);
-  await admin.call("CONFIG", "SET", "require-tls", "yes");
+  expect(await admin.call("CONFIG", "SET", "require-tls", "yes")).toBe("OK");
   expect(await client.call(...ADDRESS)).toEqual(["127.0.0.1", String(tlsPorts[0])]);
   expect(await column(client, "port", "SENTINELS", "shop")).toEqual(
     new Set(sentinelTlsPorts.slice(0, 2).map(String)),
