@@ -107,10 +107,9 @@ export const tiers: ReadonlyMap<string, Plan> = new Map<Tier, Plan>([
     "ci",
     [
       [
-        [ci("e2e", 2)],
+        [ci("e2e", 2), ci("unit")],
         [ci("security"), ci("upgrade")],
-        [ci("compat"), ci("unit"), ci("repository")],
-        nice(BACKGROUND, [keptSeeds]),
+        [ci("compat"), ci("repository")],
       ],
     ],
   ],
@@ -135,7 +134,7 @@ export const tiers: ReadonlyMap<string, Plan> = new Map<Tier, Plan>([
           spilledUnits,
           cost,
         ]),
-        nice(BACKGROUND, [mutations, manySeeds, coldSeeds, long("sim")]),
+        nice(BACKGROUND, [mutations, keptSeeds, manySeeds, coldSeeds, long("sim")]),
       ],
       // The benchmarks run alone, because other suites would distort their figures.
       [[bench, wide, tiering]],
