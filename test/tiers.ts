@@ -97,6 +97,8 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "packages/node/test/cluster/gossip/gossip-service",
     "test/e2e/{archive-partition,backup,cold-backups,disk-corruption,disk-full,disk-stall,drills,membership}",
     "test/e2e/edited-configuration",
+    "test/{e2e/tiering/value-repair,security/at-rest/refusals,compat/migration/cutover}",
+    "test/promises/releases/rolling-upgrade",
     "test/e2e/{bench-leader,planned-stop,refusals,restarts,state-check,embedding/cluster}",
     "test/e2e/shards/{large-values,operating,local-clusters,backup,semantic-cache}",
     "test/e2e/standby/{live-region,one-shard,promotions,shards}",
