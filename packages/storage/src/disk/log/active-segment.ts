@@ -1,4 +1,4 @@
-/** The segment being written. It appends records and maintains the chain of sequence numbers and checksums. */
+/** The segment being written, which maintains the chain of sequence numbers and checksums, and the preallocated file of the next one. */
 import { randomInt } from "node:crypto";
 import { shortageOf } from "../errors.ts";
 import type { FileHandle, FileSystem } from "../files/file-system.ts";
