@@ -5,7 +5,7 @@ import {
   segmentBytesMax,
   segmentBytesMin,
 } from "../../src/disk/log/log-options.ts";
-import { reserveSliceBytesMax } from "../../src/disk/log/active-segment.ts";
+import { reserveSliceBytesMax } from "../../src/disk/log/segment-reserve.ts";
 import { FaultFileSystem } from "./fault-file-system.ts";
 import {
   directory,

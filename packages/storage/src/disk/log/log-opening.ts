@@ -1,5 +1,6 @@
 /** Acts on the result of recovery: creates a new log, erases a torn tail, and removes obsolete segments. */
-import { prepareSegment, SegmentReserve, type ActiveSegment } from "./active-segment.ts";
+import { prepareSegment, type ActiveSegment } from "./active-segment.ts";
+import { SegmentReserve } from "./segment-reserve.ts";
 import { StorageError, damaged, shortError, shortageOf } from "../errors.ts";
 import type { FileSystem } from "../files/file-system.ts";
 import {

@@ -10,7 +10,8 @@
  * unknown. Any other error is fatal.
  */
 import type { HardState, Index, LogPosition as Position, Term } from "@ferrite/raft";
-import { ActiveSegment, prepareSegment, SegmentReserve } from "./active-segment.ts";
+import { ActiveSegment, prepareSegment } from "./active-segment.ts";
+import { SegmentReserve } from "./segment-reserve.ts";
 import { tagBytes } from "../encryption/aead.ts";
 import {
   checkAtRestKeys,
