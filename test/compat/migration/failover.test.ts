@@ -220,18 +220,18 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
     expect(await target.call("GET", "a")).toBe("1");
   });
 
-  test("either copies a hash with an expiring field from the snapshot, or reports it as not copied", async ({
-    skip,
-  }) => {
+  test("copies a hash with an expiring field from the snapshot", async ({ skip }) => {
     const [source, { target, to }] = await Promise.all([Server.start(), startTarget()]);
     const [, reply] = await source.ask([
       ["SET", "plain", "1"],
       ["HSETEX", "hash", "EX", "1000", "FIELDS", "1", "a", "1"],
     ]);
     skip(reply !== 1, "MIGRATION_SERVER is not Redis 8 or Valkey 9");
-    const { lines } = await runImport("--from", source.url, ...to);
+    await runImport("--from", source.url, ...to);
     expect(await target.call("GET", "plain")).toBe("1");
-    expect(lines.join().includes('"hash"')).toBe((await target.call("EXISTS", "hash")) === 0);
+    expect(await target.call("HGET", "hash", "a")).toBe("1");
+    const expiry = ["HPEXPIRETIME", "hash", "FIELDS", "1", "a"];
+    expect(await target.call(...expiry)).toEqual(await source.call(...expiry));
   });
 
   test("shows its lag in a status line on a terminal, and in log lines otherwise", async () => {

@@ -3,6 +3,7 @@ import { connect, createServer, type AddressInfo, type Server, type Socket } fro
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { crc32 } from "node:zlib";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { directSocket, type ByteStream } from "../../../src/server/redis/sockets/byte-stream.ts";
 import { until } from "./support/until.ts";
@@ -113,23 +114,28 @@ describe("a socket that is written to directly through its native handle", () =>
     expect(all.toString("latin1", LARGE_BYTES)).toBe(end);
   });
 
-  it("delivers all bytes and completes each write exactly once over hundreds of large writes", async () => {
+  it("delivers all bytes in order and completes each write exactly once over hundreds of large writes", async () => {
     const size = 3 * 1024 * 1024;
-    let arrived = 0;
+    const arrived = { bytes: 0, checksum: 0 };
+    const written = { bytes: 0, checksum: 0 };
+    const add = (total: typeof written, bytes: Buffer): void => {
+      total.bytes += bytes.length;
+      total.checksum = crc32(bytes, total.checksum);
+    };
+    const write = (bytes: Buffer): void => {
+      add(written, bytes);
+      stream.write(bytes, noteDone);
+    };
     client.removeAllListeners("data");
-    client.on("data", (bytes: Buffer) => {
-      arrived += bytes.length;
-    });
+    client.on("data", (bytes: Buffer) => add(arrived, bytes));
     const piece = pattern(size, 4);
-    let written = 0;
     for (let round = 0; round < 200; round++) {
-      stream.write(piece.subarray(0, size - round), noteDone);
-      written += size - round;
-      if (round % 3 === 0) stream.write(Buffer.from("+OK\r\n"), noteDone);
-      if (round % 3 === 0) written += 5;
+      write(piece.subarray(0, size - round));
+      if (round % 3 === 0) write(Buffer.from("+OK\r\n"));
       if (round % 8 === 7) await until(() => stream.writableLength === 0);
     }
-    await until(() => arrived === written);
+    await until(() => arrived.bytes === written.bytes);
+    expect(arrived).toEqual(written);
     expect(done.every((message) => message === null)).toBe(true);
     expect(done).toHaveLength(200 + 67);
   });
