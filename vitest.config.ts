@@ -26,9 +26,9 @@ const shared = {
 
 /**
  * The test files of these suites share a process, and Node.js loads their modules without Vite. Loading the modules for
- * each file took half of the run time, and calls between modules are slower through Vite.
+ * each file takes seconds, and calls between modules are slower through Vite. A test must therefore close what it opens.
  */
-const SHARING: ReadonlySet<string> = new Set(["unit", "sim"]);
+const SHARING = new Set<SuiteName>(["unit", "sim", "compat", "e2e", "security", "upgrade"]);
 
 const tier = process.env["TEST_TIER"];
 
