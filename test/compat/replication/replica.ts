@@ -1,6 +1,7 @@
 /** A real Redis or Valkey that follows Ferrite, and the comparison of their data. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { expect, vi } from "vitest";
 import type { NodeSession } from "../../../packages/cli/src/connection/node-session.ts";
 import { RespError, type RespValue } from "../../../packages/cli/src/connection/resp-value.ts";
@@ -13,6 +14,7 @@ import { SocketTarget } from "../socket-target.ts";
 export const DATABASES: readonly string[] = ["0", "1", "2"];
 
 const LOG = "replica.log";
+const REPEATS_FOR_MS = 5000;
 
 export interface Replica {
   readonly port: number;
@@ -74,13 +76,13 @@ export async function expectEqualData(
     log.filter((line) => line.includes("CRITICAL")),
     label,
   ).toEqual([]);
-  await vi.waitFor(
-    async () => {
-      const [ours, theirs] = [await dataOf(source, databases), await dataOf(replica, databases)];
-      expect(theirs, label).toEqual(ours);
-    },
-    { timeout: 5000, interval: 20 },
-  );
+  const read = async () => [await dataOf(source, databases), await dataOf(replica, databases)];
+  let [ours, theirs] = await read();
+  // The limit is checked between comparisons, because a single one can exceed it on a busy machine.
+  const endMs = performance.now() + REPEATS_FOR_MS;
+  while (!isDeepStrictEqual(theirs, ours) && performance.now() < endMs)
+    [ours, theirs] = await read();
+  expect(theirs, label).toEqual(ours);
 }
 
 async function dataOf(
