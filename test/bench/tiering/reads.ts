@@ -3,7 +3,7 @@ import { join } from "node:path";
 import type { TestCluster } from "../../e2e/harness/cluster.ts";
 import { BenchError } from "../errors.ts";
 import type { LoadResult } from "../load/job.ts";
-import { keysDrawn, keysInOrder } from "../load/key-sequence.ts";
+import { keysInOrder, type KeySequence } from "../load/key-sequence.ts";
 import { runLoad } from "../load/run-load.ts";
 import { infoField } from "../peers/peer.ts";
 import { median } from "../statistics.ts";
@@ -20,7 +20,7 @@ import {
 const FILL_TIMEOUT_MS = 60_000;
 const ROUNDS = 3;
 const READS_PER_ROUND_MAX = 2000;
-/** The step between the keys that are read. It is a prime, so that consecutive reads are far apart and no key is read twice. */
+/** The step between the keys that are read. It is a prime, so that consecutive reads are far apart. */
 const STRIDE = 1_000_003;
 /** Below this share of cache misses, a measurement is not one of cold reads. */
 const MISS_SHARE_MIN = 0.8;
@@ -35,6 +35,12 @@ export interface Loaded {
 
 /** The older half of the sessions has moved to disk. */
 const coldKeyCount = ({ keyCount }: Loaded): number => Math.floor(keyCount / 2);
+
+/** Visits every cold key before it repeats one, so that a repeated key has left the cache. */
+function coldKeys(loaded: Loaded): KeySequence {
+  let drawn = 0;
+  return { next: () => (drawn++ * STRIDE) % coldKeyCount(loaded) };
+}
 
 async function cacheMisses(port: number): Promise<number> {
   return Number(await infoField(port, "tiering", "tiering_cache_misses"));
@@ -59,12 +65,12 @@ export async function measureColdGets(loaded: Loaded, kvrocks: Server | null): P
 async function compareColdGets(loaded: Loaded, servers: readonly Server[]): Promise<void> {
   const keyCount = coldKeyCount(loaded);
   const reads = Math.min(READS_PER_ROUND_MAX, Math.floor(keyCount / (2 * (ROUNDS + 1))));
-  let drawn = 0;
+  const sequence = coldKeys(loaded);
   for (const state of ["warm", "cold"] as const) {
     const samples = servers.map(() => ({ timesMs: [] as number[], storageBytes: 0 }));
     const missesBefore = await cacheMisses(servers[0].port);
     for (let round = 0; round <= ROUNDS; round++) {
-      const keys = Array.from({ length: reads }, () => (drawn++ * STRIDE) % keyCount);
+      const keys = Array.from({ length: reads }, () => sequence.next());
       for (const [at, { port, pid, folder }] of servers.entries()) {
         if ((round === 0 || state === "cold") && !setPageCache(folder, state)) {
           return console.log(`skipped: cold HGET with a ${state} page cache, because dd failed.`);
@@ -124,7 +130,7 @@ export async function measureHotGets(loaded: Loaded, delayMs: number): Promise<v
   setPageCache(join(dataDir, "cold"), "warm");
   await readHot();
   const connections = COLD_CLIENTS;
-  const keys = keysDrawn(coldKeyCount(loaded), 1 + delayMs);
+  const keys = coldKeys(loaded);
   const sentAtMs: number[] = [];
   const timesMs: number[] = [];
   const send: Traffic["send"] = async (client, drawn) => {
