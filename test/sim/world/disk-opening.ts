@@ -103,5 +103,7 @@ function repair({ disk, places, hasPeers, repaired }: DiskOpening, cause: Storag
   if (!hasPeers && (kept === null || floor !== null)) throw cause;
   if (kept === null) throw new VoteLostError(cause.message, { cause });
   carryOutRepair(disk, places, { ...plan, kept });
-  repaired(floor === null ? "damage repaired, nothing missing" : "damage repaired, with a floor");
+  repaired(
+    floor === null ? "damage repaired, nothing missing" : "damage repaired, entries missing",
+  );
 }

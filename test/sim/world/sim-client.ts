@@ -194,7 +194,7 @@ export class SimClient {
       connection.stream.resetByClient();
       this.#disconnected();
     } else if (this.#prng.chance(HALF_CLOSE_RATE)) {
-      this.#count("client closes its side and still listens");
+      this.#count("client half-closes its connection");
       connection.stream.endByClient();
     } else if (this.#prng.chance(LATE_READ_RATE)) {
       this.#scheduler.after(this.#prng.next() * LATE_READ_MS_MAX, () => {

@@ -376,7 +376,7 @@ export class SimNode {
     if (!this.#isRepairing || replica.core.floor() !== null) return;
     this.#isRepairing = false;
     repairIsOver(this.disk, this.places);
-    this.#options.events.repaired?.(this, "repair is over");
+    this.#options.events.repaired?.(this, "repair finished");
   }
 
   #newMachine(life: number): ObservedMachine {

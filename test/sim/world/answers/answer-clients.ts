@@ -84,7 +84,7 @@ export class CacheClients {
       const node = prng.pick(nodes);
       if (node.isPaused || node.answers === null) return this.#next();
       if (prng.chance(LOST_THREAD_RATE) && node.answers.loseThread()) {
-        this.#options.count("thread with vectors lost");
+        this.#options.count("vector worker thread lost");
       }
       this.#requests.ask(node, this.#draw());
       this.turns.isDue = true;

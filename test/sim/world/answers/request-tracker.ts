@@ -109,8 +109,9 @@ export class CacheRequestTracker {
     operation.output = { found, ended, held };
     if (operation.input.kind === "insert") this.#checkPlace(node, operation.input.answer.place);
     const isInvalidation = operation.input.kind === "invalidate";
-    if (isInvalidation && ended.length > 0) this.#options.count("answers invalidated");
-    if (found.length > 0) this.#options.count("answer found");
+    if (isInvalidation && ended.length > 0)
+      this.#options.count("semantic cache entries invalidated");
+    if (found.length > 0) this.#options.count("semantic cache hit");
     this.#end(pending);
   }
 
@@ -127,7 +128,7 @@ export class CacheRequestTracker {
     const isExpectedType = error instanceof HttpError || isSemanticCacheError(error);
     const status = error instanceof HttpError ? error.statusCode : null;
     const isMismatch = error.message.startsWith(MISMATCH);
-    if (isMismatch) this.#options.count("vector of another kind refused");
+    if (isMismatch) this.#options.count("mismatched vector refused");
     if (!isExpectedType || (NEVER.has(status!) && !isMismatch)) {
       this.#options.problem(`answers, refused: ${status} ${error.stack}`);
     }

@@ -75,7 +75,7 @@ export class DataLoss {
 
   /** The node cannot repair its disk, so the operator replaces it. */
   givenUp(node: SimNode): void {
-    this.#scene.count("damaged disk that wants an operator");
+    this.#scene.count("damaged disk that needs an operator");
     this.#replace(node);
   }
 

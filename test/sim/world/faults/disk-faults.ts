@@ -55,7 +55,7 @@ export class DiskFaults {
 
   /** Fails one of the two syncs that rewrap a file's key. */
   failRewrap(node: SimNode): void {
-    this.#scene.count("failed sync while a key is wrapped anew");
+    this.#scene.count("failed sync while a key is rewrapped");
     node.disk.failNextSync = true;
     node.disk.syncsBeforeFailure = this.#scene.prng.between(0, 2);
   }

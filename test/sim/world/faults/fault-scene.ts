@@ -52,7 +52,7 @@ export class FaultScene {
   /** Restarts a node. If its disk ignored syncs before a power failure, the disk is replaced first. */
   startNode(node: SimNode): void {
     if (node.disk.hasLostSyncedData) {
-      this.count("power cut of a disk that lied");
+      this.count("power cut after lost syncs");
       node.replaceDisk();
     }
     node.start();

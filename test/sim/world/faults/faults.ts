@@ -141,7 +141,7 @@ export class Faults {
     const node = scene.nodes.find((candidate) => candidate.member.id === to);
     if (node === undefined) return;
     scene.inLife(node, scene.prng.pick([1, 10, 100]), () => {
-      scene.count("trouble while a snapshot is installed");
+      scene.count("fault during a snapshot installation");
       this.#trouble(node);
     });
   }
@@ -151,7 +151,7 @@ export class Faults {
     const { scene } = this;
     if (scene.isHealed || !scene.prng.chance(0.3)) return;
     scene.inLife(node, scene.prng.pick([1, 20, 400]), () => {
-      scene.count("trouble while keys at rest change");
+      scene.count("fault during an encryption key change");
       this.#trouble(node);
     });
   }
@@ -178,7 +178,7 @@ export class Faults {
     const node = scene.nodes.find((candidate) => candidate.member.id === id);
     if (node === undefined) return;
     scene.inLife(node, scene.prng.pick([0, 1, 10]), () => {
-      scene.count("trouble with who lends a snapshot");
+      scene.count("fault of a follower that sends a snapshot");
       this.#trouble(node);
     });
   }

@@ -51,7 +51,7 @@ export class LinkFaults {
 
   /** Cuts a random set of link directions. */
   tangle(): void {
-    this.#scene.count("tangle of one-way cuts");
+    this.#scene.count("random one-way cuts");
     for (const [left, right] of this.#pairs()) {
       if (this.#scene.prng.chance(0.35)) this.#cut(left, right);
       if (this.#scene.prng.chance(0.35)) this.#cut(right, left);

@@ -25,7 +25,7 @@ export class ProcessFaults {
   crash(nodes: readonly SimNode[]): void {
     for (const node of nodes) {
       if (!node.isUp) continue;
-      this.#scene.count(nodes.length > 1 ? "crash of all" : "crash");
+      this.#scene.count(nodes.length > 1 ? "crash of all nodes" : "crash");
       this.#kill(node, this.#scene.prng.pick([5, 500, 4000]));
     }
   }

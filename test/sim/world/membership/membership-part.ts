@@ -56,7 +56,7 @@ export class MembershipPart {
   /** Retires a node that has learned of its removal. */
   removed(node: SimNode): void {
     if (!node.isUp || !this.#nodes.includes(node)) return;
-    this.#options.count("removed node ends");
+    this.#options.count("removed node exits");
     this.#retire(node);
   }
 
@@ -192,7 +192,7 @@ export class MembershipPart {
     const { prng, count, trace } = this.#options;
     const node = prng.pick(this.#nodes);
     if (!node.isUp || node.isPaused) return;
-    count("membership: asked");
+    count("membership: change requested");
     trace(`${node.label} is asked to ${words.join(" ")}`);
     askNode(node, ["FERRITE.MEMBER", ...words], this.#options, (reply) =>
       trace(`${node.label} to ${words.join(" ")}: ${JSON.stringify(reply)}`),

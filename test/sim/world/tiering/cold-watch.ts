@@ -117,7 +117,7 @@ export class ColdWatch {
     const keepsSome =
       node.cold.tier.files.isHeld(segment) &&
       store.list().some((file) => node.cold.tier.files.isHeld(file));
-    this.count(keepsSome ? "segment fetched beside kept ones" : "segment fetched");
+    this.count(keepsSome ? "segment fetched while others are reused" : "segment fetched");
   }
 
   reported(node: SimNode, event: string, { id }: ColdSegment): void {
