@@ -55,6 +55,8 @@ async function proxiedPair(
   second.network.activate();
   await first.connectedTo(second);
   await second.connectedTo(first);
+  // The hello that announces the activation may still be in the queue.
+  await eventually(() => expect(first.network.queuedBytes(second.identity.id)).toBe(0));
   return { first, second, proxy };
 }
 
