@@ -162,6 +162,24 @@ describe.skipIf(mayBeSkipped)("The web console's data views", () => {
     expect(await call("ttl j")).toBeGreaterThan(900);
   });
 
+  it("disable the buttons that change a whole key until it is read again after an edit", async () => {
+    await call("set k old");
+    await open("ops");
+    await user.show("k", "old");
+    await user.click("Edit");
+    const reading = Promise.withResolvers<void>();
+    await user.page.route("**/inspect", (route) => reading.promise.then(() => route.continue()));
+    await user.confirm("Save", "new");
+    const disabled = await user.detail.getByRole("button", { disabled: true }).allTextContents();
+    reading.resolve();
+    expect(disabled).toEqual(["Set expiry", "Delete key"]);
+    await user.click("Set expiry");
+    await user.confirm("Save", "5000");
+    expect(await call("ttl k")).toBeGreaterThan(4000);
+    expect(await user.page.locator(":focus").textContent()).toBe("Set expiry");
+    await user.page.unrouteAll({ behavior: "wait" });
+  });
+
   it("refuse to overwrite a concurrent change, and keep the user's input in the dialog", async () => {
     await open("ops");
     const cases = [

@@ -41,10 +41,16 @@ export function Table({ label, columns, rows, empty }: TableProps) {
   );
 }
 
+/** A disabled button can keep the keyboard focus, which a closing dialog gives back to it. */
 export function Button(props: { label: string; onClick: () => void; disabled?: boolean }) {
-  const { label, ...rest } = props;
+  const { label, onClick, disabled = false } = props;
   return (
-    <button type="button" class="quiet" {...rest}>
+    <button
+      type="button"
+      class="quiet"
+      aria-disabled={disabled}
+      onClick={() => disabled || onClick()}
+    >
       {label}
     </button>
   );

@@ -64,6 +64,8 @@ export function KeyView(props: { database: number; name: string; onRead: (facts:
     attempt(async () => load.reload());
   }
   const shown = load.last?.value;
+  // Until the key is read again, the user's own edit would count as a conflict.
+  const isStale = load.isLoading;
   return (
     <article aria-label="Selected key">
       <h2 class="data subject">{nameText(key)}</h2>
@@ -73,10 +75,13 @@ export function KeyView(props: { database: number; name: string; onRead: (facts:
         {shown?.mayExpire && (
           <Button
             label="Set expiry"
+            disabled={isStale}
             onClick={() => setExpiry(shown.open, shown.facts, shown.atMs)}
           />
         )}
-        {shown?.mayDelete && <Button label="Delete key" onClick={() => deleteKey(shown.open)} />}
+        {shown?.mayDelete && (
+          <Button label="Delete key" disabled={isStale} onClick={() => deleteKey(shown.open)} />
+        )}
       </div>
       <Problem text={error?.message} />
       <Result of={load}>{({ value }) => value}</Result>
