@@ -3,14 +3,18 @@ import type { Reader } from "./read-page.ts";
 
 const SERVERS = '"$CHECKOUT/test/promises/manual/servers.sh"';
 
-/** A cluster client connects to every announced address, and Node.js checks each against the node's certificate. */
+/**
+ * A cluster client connects to every announced address, and Node.js checks each against the node's certificate. By default,
+ * ioredis allows only one second for the handshake, the first login and the slot map.
+ */
 const VERIFYING_CLIENT = `node --input-type=module --eval '
   import { readFileSync as read } from "node:fs";
   import { createRequire } from "node:module";
   const { Cluster } = createRequire(process.env.CHECKOUT + "/test/")("ioredis");
   const tls = { ca: read("certs/ca.pem"), cert: read("certs/client-app/cert.pem"), key: read("certs/client-app/key.pem") };
   const redisOptions = { tls, username: "app", password: read("secrets/app.password", "utf8").trim() };
-  const cluster = new Cluster([{ host: "10.1.0.2", port: 6380 }], { redisOptions, scaleReads: "all", clusterRetryStrategy: null });
+  const options = { redisOptions, scaleReads: "all", clusterRetryStrategy: null, slotsRefreshTimeout: 30_000 };
+  const cluster = new Cluster([{ host: "10.1.0.2", port: 6380 }], options);
   await cluster.set("promoted", "yes");
   const values = await Promise.all(cluster.nodes("all").map((node) => node.get("greeting")));
   cluster.disconnect();
