@@ -53,8 +53,7 @@ it("an eviction policy set through one node applies cluster-wide, and all nodes 
   await eventually(async () => {
     expect(await information(0, "evicted_keys")).toBeGreaterThan(PORTION * PORTIONS);
   });
-  const check = (await cluster.call(2, "FERRITE.STATE", "CHECK")) as readonly RespValue[];
-  expect(check[1]).toBe("equal");
+  expect(await cluster.stateOutcome(2)).toBe("equal");
   for (const node of [0, 1, 2]) {
     await eventually(async () => {
       expect(await information(node, "used_memory_dataset")).toBeLessThan(LIMIT_BYTES * 1.2);

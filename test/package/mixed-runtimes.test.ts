@@ -47,6 +47,5 @@ test("nodes on three releases of Node.js reach the same state hash", async () =>
   for (let done = 0; done < 500; done += 50) {
     expect(await client.eval(ARITHMETIC, 0, done)).toBe(done + 50);
   }
-  const check = (await cluster.call(0, "FERRITE.STATE", "CHECK")) as readonly unknown[];
-  expect(check.slice(0, 2)).toEqual(["outcome", "equal"]);
+  expect(await cluster.stateOutcome(0)).toBe("equal");
 });

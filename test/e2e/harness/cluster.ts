@@ -323,6 +323,16 @@ export class TestCluster {
     }
   }
 
+  /** The outcome of a state check. It is repeated while a member reports "busy", as one does during a snapshot. */
+  async stateOutcome(index: number): Promise<RespValue> {
+    let check: readonly RespValue[] = [];
+    await until("no member is too busy for a state check", async () => {
+      check = (await this.call(index, "FERRITE.STATE", "CHECK")) as readonly RespValue[];
+      return check[1] !== "incomplete" || !JSON.stringify(check).includes('"busy"');
+    });
+    return check[1];
+  }
+
   /** The scalar fields of FERRITE.STATUS. */
   async status(index: number): Promise<ReadonlyMap<string, string | number | null>> {
     const reply = await this.call(index, "FERRITE.STATUS");

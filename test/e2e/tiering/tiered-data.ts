@@ -77,8 +77,7 @@ export async function expectValues(
 
 export async function expectEqualStates(cluster: TestCluster): Promise<void> {
   await cluster.caughtUp();
-  const check = (await cluster.call(0, "FERRITE.STATE", "CHECK")) as readonly RespValue[];
-  expect(check[1]).toBe("equal");
+  expect(await cluster.stateOutcome(0)).toBe("equal");
 }
 
 /** The paths of a node's segment files, oldest first. */

@@ -192,6 +192,6 @@ it(
     await cluster.endAll();
     startAll();
     await expectAllWrites();
-    expect(await cluster.call(0, "FERRITE.STATE", "CHECK")).toContain("equal");
+    expect(await cluster.stateOutcome(0)).toBe("equal");
   },
 );
