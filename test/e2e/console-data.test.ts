@@ -171,8 +171,10 @@ describe.skipIf(mayBeSkipped)("The web console's data views", () => {
     await user.page.route("**/inspect", (route) => reading.promise.then(() => route.continue()));
     await user.confirm("Save", "new");
     const disabled = await user.detail.getByRole("button", { disabled: true }).allTextContents();
+    await user.detail.getByRole("button", { name: "Delete key" }).click({ force: true });
+    const dialogs = await user.dialog.count();
     reading.resolve();
-    expect(disabled).toEqual(["Set expiry", "Delete key"]);
+    expect([disabled, dialogs]).toEqual([["Set expiry", "Delete key"], 0]);
     await user.click("Set expiry");
     await user.confirm("Save", "5000");
     expect(await call("ttl k")).toBeGreaterThan(4000);
