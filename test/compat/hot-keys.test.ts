@@ -22,6 +22,13 @@ async function connect(port: number): Promise<RawClient> {
   return client;
 }
 
+/** Removes the times from a reply of HOTKEYS GET or INFO hotkeys. The length of the INFO text depends on the digits of its time. */
+function withoutTimes(reply: string): string {
+  return reply
+    .replaceAll(/(-us|-ms)\r\n:\d+/g, "$1")
+    .replace(/^([$=])\d+(.*hotkeys-cmd-cpu-time:)\d+/s, "$1$2");
+}
+
 /** Sends each line as a request, with its words separated by spaces. Returns the replies with all timing values removed. */
 async function replies(
   port: number,
@@ -34,7 +41,7 @@ async function replies(
   const texts = [];
   for (const line of lines) {
     const reply = await client.ask(...line.split(" "));
-    texts.push(`${line} -> ${reply.replaceAll(/(-us|-ms)\r\n:\d+/g, "$1")}`);
+    texts.push(`${line} -> ${withoutTimes(reply)}`);
   }
   return texts;
 }
