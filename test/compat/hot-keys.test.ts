@@ -187,7 +187,8 @@ describe.skipIf(missing !== null)("HOTKEYS in a cluster without shards", () => {
   );
 
   test("ranks the key of the slowest command first by CPU time", async () => {
-    const lines = ["GET a", "EVAL for\ti=1,3e6\tdo\tend 1 slow", "SET b 1"];
+    // The times include any wait for a core, so the script has to take far longer than such a wait.
+    const lines = ["GET a", "EVAL for\ti=1,3e7\tdo\tend 1 slow", "SET b 1"];
     const keys = await keysByCpu(ports[1], lines);
     expect(keys[0]).toBe("slow");
     expect(keys.toSorted()).toEqual(["a", "b", "slow"]);
