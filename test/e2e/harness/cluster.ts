@@ -323,7 +323,7 @@ export class TestCluster {
     }
   }
 
-  /** The outcome of a state check. It is repeated while a member reports "busy", as one does during a snapshot. */
+  /** Returns the outcome of a state check. Repeats the check while a member reports "busy", as it does during a snapshot. */
   async stateOutcome(index: number): Promise<RespValue> {
     let check: readonly RespValue[] = [];
     await until("no member is too busy for a state check", async () => {

@@ -41,7 +41,7 @@ export function Table({ label, columns, rows, empty }: TableProps) {
   );
 }
 
-/** It uses `aria-disabled`, because a closing dialog cannot return the keyboard focus to a button that has `disabled`. */
+/** The button uses `aria-disabled`, because a closing dialog cannot return the keyboard focus to one that has `disabled`. */
 export function Button(props: { label: string; onClick: () => void; disabled?: boolean }) {
   const { label, onClick, disabled = false } = props;
   return (
