@@ -15,23 +15,7 @@ import { runOnNewCluster, surveyOffers, type Survey } from "./survey.ts";
 const ROOT = join(import.meta.dirname, "../../..");
 
 /** Intended changes to the public interface. Each key is the message that reports a change, and its value is the reason. */
-const CORRECTED: Readonly<Record<string, string>> = {
-  'the command "ferrite.backup|stored" has arity "-3" and not "3"':
-    "it also takes the interval of a log archive",
-  'the command line "ferrite member add" has arguments "<name...>" and not "<name>"':
-    "it also takes several names",
-};
-
-/** Matches intended changes to the output of COMMAND, which now describes these commands as Redis 8.8 does. */
-const AS_IN_REDIS_8 =
-  /^the command "(?:(?:blmove|b[lr]pop|brpoplpush|bzpopm(?:ax|in))" has flags|wait(?:aof)?" has (?:flags|categories)|command\|getkeys(?:andflags)?" has arity) /;
-
-/**
- * Matches the replica fields that INFO has lost on purpose: without shards or Sentinel ports, every node now reports itself as a
- * master (see the changelog).
- */
-const REPLICA_FIELD =
-  /^the report "INFO everything" has lost "(?:master_(?:host|port|link_status|last_io_seconds_ago|sync_in_progress)|slave_\w+|replica_announced)"/;
+const CORRECTED: Readonly<Record<string, string>> = {};
 
 /** The tools that the programs need besides `ferrite`. */
 const missing = ["redis-cli", "curl"].filter((name) => findProgram(name) === null);
@@ -52,10 +36,8 @@ describe.skipIf(!canRun)("Programs of the latest release", () => {
   });
 
   it("still find every command, option, setting, variable, route, metric and export of that release", () => {
-    const losses = lossesSince(recorded.surface, today.surface).filter(
-      (loss) => !REPLICA_FIELD.test(loss),
-    );
-    expect(losses.filter((loss) => !(loss in CORRECTED) && !AS_IN_REDIS_8.test(loss))).toEqual([]);
+    const losses = lossesSince(recorded.surface, today.surface);
+    expect(losses.filter((loss) => !(loss in CORRECTED))).toEqual([]);
   });
 
   it.each(Object.keys(recorded.printed))("print the same output as recorded: %s", (name) => {

@@ -10,15 +10,16 @@ const TOOLCHAIN = "toolchain/node_modules";
 const BUILD_TIMEOUT_MS = 240_000;
 const ARCHIVE_BYTES_MAX = 256 * 1024 ** 2;
 
-/** The commit of release 0.3.0. */
-export const LATEST_RELEASE = "efd6799";
+/** The commit of release 0.4.0. */
+export const LATEST_RELEASE = "fcab50c";
 
 /** The feature level of each release by its commit, oldest first. */
 export const RELEASE_LEVELS: Readonly<Record<string, number>> = {
   "9a2ab65": 1,
   "3a89860": 9,
   "1e3d5e2": 10,
-  [LATEST_RELEASE]: 11,
+  efd6799: 11,
+  [LATEST_RELEASE]: 12,
 };
 
 /** The JavaScript file that is `ferrite` of that commit. */

@@ -9,6 +9,7 @@ import { changeApplications, writeApplications } from "./applications-life.ts";
 import { changeCollections, writeCollections } from "./collections-life.ts";
 import { changeDatabases, writeDatabases } from "./databases-life.ts";
 import { FAR_MS, SOON_MS } from "./moments.ts";
+import { changeWithRollback, writeWithRollback } from "./rollback-life.ts";
 import { changeVectors, writeVectors } from "./vector-life.ts";
 import {
   changeDocuments,
@@ -35,6 +36,7 @@ export async function liveUntilSnapshot(client: Redis, http: HttpAccess): Promis
   await writeDatabases(client);
   await writeNewerStreams(client);
   await writeDocuments(client);
+  await writeWithRollback(client);
   await keepAnswers(http);
   await makeUsers(client);
   await client.config("SET", "acl-new-commands", "deny");
@@ -94,6 +96,7 @@ export async function liveOn(client: Redis, http: HttpAccess): Promise<void> {
   await changeDatabases(client);
   await changeNewerStreams(client);
   await changeDocuments(client);
+  await changeWithRollback(client);
   await changeAnswers(http);
   await client.set("behind", "written behind the snapshot", "PXAT", FAR_MS + 2);
   await client.call("ACL", "SETUSER", "shop", "~stock:*", "-getdel");

@@ -3,6 +3,9 @@
  *
  *     node --conditions=@ferrite/source test/promises/stored-histories/record-every-release.ts
  */
+import { deepStrictEqual } from "node:assert";
+import { readdirSync, rmSync } from "node:fs";
+import { join } from "node:path";
 import { until } from "../../e2e/harness/cluster.ts";
 import { RELEASE_LEVELS, releasedProgram } from "../releases/released-program.ts";
 import { FAR_MS } from "../stored-data/moments.ts";
@@ -43,6 +46,17 @@ const WRITES: Readonly<Record<number, readonly string[]>> = {
     `APPEND cold ${"#".repeat(200)}`,
     "CONFIG SET debug-spill-bytes 0",
   ],
+  12: [
+    "INCREX bounded BYINT # UBOUND 100",
+    "XGROUP CREATE stream group# 0",
+    "XADD stream 9000000000000-# level #",
+    "XREADGROUP GROUP group# worker STREAMS stream >",
+    "XNACK stream group# FAIL IDS 1 9000000000000-#",
+    "CONFIG SET debug-spill-bytes 256",
+    `HSET pages field# ${"#".repeat(200)}`,
+    "RENAME cold cold:#",
+    "CONFIG SET debug-spill-bytes 0",
+  ],
 };
 
 const nodes = await RecordedNodes.prepare(1);
@@ -61,10 +75,21 @@ try {
     for (const line of lines) await nodes.run(...line.replaceAll("#", `${level}`).split(" "));
   }
   const contents = await nodes.contents();
-  if ((await cluster.status(0)).get("snapshot_index") !== 0) throw new Error("there is a snapshot");
-  await cluster.endAll();
+  await killAndDeleteSnapshots();
   nodes.saveDirectories("every-release");
+  await nodes.start();
+  deepStrictEqual(await nodes.contents(), contents, "the log alone lacks some of the contents");
   writeRecording("every-release", { contents });
 } finally {
   await nodes.close();
+}
+
+/**
+ * From release 0.4.0 on, a node takes a snapshot when the level rises. The log still begins with its first entry, so the directory
+ * without the snapshot is that of a node that was killed before the snapshot was complete.
+ */
+async function killAndDeleteSnapshots(): Promise<void> {
+  await cluster.endAll();
+  const snapshots = join(cluster.nodes[0].dataDir, "snapshots");
+  for (const file of readdirSync(snapshots)) rmSync(join(snapshots, file));
 }

@@ -74,12 +74,12 @@ it("a data directory that every release has used in turn opens with all its cont
   const nodes = await prepared(1, "every-release");
   await checkAcrossRestarts(nodes, async () => {
     expect(await nodes.contents()).toEqual(contentsAt(contents, Date.now()));
-    // Only the index that release 0.3.0 created ("alias") uses stemming. The older "index10" must still match only the exact word.
+    // Indexes use stemming from release 0.3.0 on ("alias"). The older "index10" must still match only the exact word.
     const matches = async (index: string, query: string): Promise<unknown> =>
       ((await nodes.run("FT.SEARCH", index, query, "NOCONTENT")) as unknown[])[0];
-    expect(await matches("index10", "running")).toBe(2);
+    expect(await matches("index10", "running")).toBe(3);
     expect(await matches("index10", "run")).toBe(0);
-    expect(await matches("alias", "run")).toBe(2);
+    expect(await matches("alias", "run")).toBe(3);
   });
 });
 

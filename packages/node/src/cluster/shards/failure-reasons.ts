@@ -32,7 +32,7 @@ export class FailureReasons {
 
 export function outdatedShard(id: number): string {
   return (
-    `ERR shard ${id} runs a release before 0.3.0 or has not reached its feature level; upgrade the cluster to 0.3.0 ` +
+    `ERR shard ${id} runs a release before 0.4.0 or has not reached its feature level; upgrade the cluster to 0.4.0 ` +
     "first, or stop all nodes and start the new version on each"
   );
 }

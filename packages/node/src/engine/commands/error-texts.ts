@@ -21,7 +21,7 @@ export const COLD_UNREADABLE =
 
 /** Follows the code LOADING. */
 export const AWAITS_RAISE =
-  "the members are forming a cluster, or some of them run a release before 0.3.0";
+  "the members are forming a cluster, or some of them run a release before 0.4.0";
 
 /** Replies with an error, for a function whose result is null after an error reply. */
 export function refused(reply: Reply, text: string): null {

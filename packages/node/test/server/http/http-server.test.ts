@@ -129,8 +129,8 @@ describe("O03 the readiness probe", () => {
     [
       "a new cluster has not committed its feature level",
       (it) => (it.forming = true),
-      "[-]loaded failed: the members are forming a cluster, or some of them run a release before 0.3.0",
-      "LOADING the members are forming a cluster, or some of them run a release before 0.3.0",
+      "[-]loaded failed: the members are forming a cluster, or some of them run a release before 0.4.0",
+      "LOADING the members are forming a cluster, or some of them run a release before 0.4.0",
     ],
     [
       "it is being stopped",

@@ -13,7 +13,7 @@ describe("the check of commands against the cluster's feature level", () => {
     const gate = new LevelGate(() => level);
     const newer = { ...command("hget"), needsLevel: RELEASED_LEVEL + 1 };
     expect(gate.refusal(newer)).toMatch(
-      /^REFUSED HGET has to wait until all members run a version that knows it: .* level 11, it needs 12\. Upgrade/,
+      /^REFUSED HGET has to wait until all members run a version that knows it: .* level 12, it needs 13\. Upgrade/,
     );
     for (const name of ["set", "eval", "json.get", "ft.alter"])
       expect(gate.refusal(command(name))).toBeNull();
@@ -26,7 +26,7 @@ describe("the check of commands against the cluster's feature level", () => {
     (level) => {
       const gate = new LevelGate(() => level);
       for (const name of ["set", "blpop", "eval", "fcall", "json.get"])
-        expect(gate.refusal(command(name)), name).toMatch(/^LOADING .* a release before 0\.3\.0$/);
+        expect(gate.refusal(command(name)), name).toMatch(/^LOADING .* a release before 0\.4\.0$/);
       for (const name of ["get", "info", "ferrite.status"])
         expect(gate.refusal(command(name))).toBeNull();
     },

@@ -1,6 +1,5 @@
 import { hash } from "node:crypto";
 import { describe, expect, it } from "vitest";
-import { LEVEL_0_4 } from "../../../src/engine/feature-level.ts";
 import { startTestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
 
@@ -57,77 +56,6 @@ describe("A script", () => {
     expect(await client.ask("EXEC")).toMatch(/^-EXECABORT/);
     test.change({ maxMemoryBytes: 0 });
     expect(await client.ask("EVAL", "return redis.call('SETNX', 'c', 3)", "0")).toBe(":1\r\n");
-  });
-
-  it("gets from PUBLISH the number of subscribers on its client's node, if the channel is one of the script's arguments and the feature level is below 12", async () => {
-    const test = await startTestServer();
-    test.replica.runAtLevel(LEVEL_0_4 - 1);
-    const client = await test.connect();
-    const publish = "return redis.call(ARGV[1], KEYS[1], 'x')";
-    const asked = (channel: string, command = "PUBLISH", ...more: string[]): Promise<string> =>
-      client.ask("EVAL", publish, "1", channel, command, ...more);
-    expect(await asked("news")).toBe(":0\r\n");
-    const listeners = [await test.connect(), await test.connect()];
-    for (const listener of listeners) await listener.ask("SUBSCRIBE", "news");
-    await listeners[0].ask("PSUBSCRIBE", "n*");
-    await listeners[1].ask("SSUBSCRIBE", "news");
-    expect(await asked("news")).toBe(":3\r\n");
-    expect(await asked("news", "SPUBLISH")).toBe(":1\r\n");
-    expect(await asked("others")).toBe(":0\r\n");
-    // Every PUBLISH in a script must report the receivers, because the Redisson client library stops publishing if a message has
-    // none.
-    const all =
-      "local n = 0 for i = 1, 5 do n = n + redis.call('PUBLISH', KEYS[1], i) end return n";
-    expect(await client.ask("EVAL", all, "1", "news")).toBe(":15\r\n");
-    test.change({ maxMemoryBytes: 1 });
-    expect(await asked("news")).toBe(":3\r\n");
-    expect(await client.ask("EVAL", "return redis.call('SET', KEYS[1], 1)", "1", "news")).toMatch(
-      /^-OOM/,
-    );
-  });
-
-  it("gets 0 from PUBLISH below feature level 12, unless the channel is among the script's first 64 arguments and has at most 512 bytes", async () => {
-    const test = await startTestServer();
-    test.replica.runAtLevel(LEVEL_0_4 - 1);
-    const client = await test.connect();
-    const listener = await test.connect();
-    await listener.ask("SUBSCRIBE", "news");
-    const long = "n".repeat(513);
-    await listener.ask("SUBSCRIBE", long);
-    expect(await client.ask("EVAL", "return redis.call('PUBLISH', 'news', 1)", "0")).toBe(":0\r\n");
-    const last = "return redis.call('PUBLISH', ARGV[#ARGV], 1)";
-    const others = Array.from({ length: 63 }, () => "x");
-    expect(await client.ask("EVAL", last, "0", ...others, "news")).toBe(":1\r\n");
-    expect(await client.ask("EVAL", last, "0", ...others, "x", "news")).toBe(":0\r\n");
-    expect(await client.ask("EVAL", last, "0", long)).toBe(":0\r\n");
-  });
-
-  it("gets PUBLISH counts for fewer of its arguments the more pattern subscriptions there are, below feature level 12", async () => {
-    const test = await startTestServer();
-    test.replica.runAtLevel(LEVEL_0_4 - 1);
-    const client = await test.connect();
-    const listener = await test.connect();
-    await listener.ask("SUBSCRIBE", "news");
-    const listenToPatterns = async (first: number, end: number): Promise<void> => {
-      for (let at = first; at < end; at++) await listener.ask("PSUBSCRIBE", `pattern ${at}`);
-    };
-    const asArgument = (place: number): Promise<string> => {
-      const others = Array.from({ length: place - 1 }, () => "x");
-      return client.ask(
-        "EVAL",
-        "return redis.call('PUBLISH', ARGV[#ARGV], 1)",
-        "0",
-        ...others,
-        "news",
-      );
-    };
-    await listenToPatterns(0, 16);
-    expect(await asArgument(64)).toBe(":1\r\n");
-    await listenToPatterns(16, 32);
-    expect(await asArgument(33)).toBe(":0\r\n");
-    expect(await asArgument(32)).toBe(":1\r\n");
-    await listenToPatterns(32, 1025);
-    expect(await asArgument(1)).toBe(":0\r\n");
   });
 
   it("has its redis.log messages logged by the node that its client is connected to", async () => {

@@ -49,7 +49,7 @@ export function checkHello(hello: Hello, context: HelloContext): HelloVerdict {
     return refused(
       "featureLevel",
       `"${hello.name}" runs ${versionText(hello.version)}, and "${context.selfName}" runs version ${context.selfVersion}, which works ` +
-        "only beside 0.3.0 or later: upgrade the cluster to 0.3.0 first, or stop all nodes and start the new version on each.",
+        "only beside 0.4.0 or later: upgrade the cluster to 0.4.0 first, or stop all nodes and start the new version on each.",
     );
   }
   return context.clusterId === null
