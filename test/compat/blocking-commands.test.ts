@@ -5,7 +5,8 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { scaled } from "../depth.ts";
-import { TestCluster } from "../e2e/harness/cluster.ts";
+import type { TestCluster } from "../e2e/harness/cluster.ts";
+import { acquireSharedCluster, releaseSharedCluster } from "../e2e/harness/shared-cluster.ts";
 import { Prng } from "./prng.ts";
 import { missingRedis, startRedis, type RedisServer } from "./redis-server.ts";
 import { SocketTarget } from "./socket-target.ts";
@@ -205,11 +206,10 @@ describe.skipIf(missing !== null)("Blocking commands match redis-server:", () =>
 
   beforeAll(async () => {
     redis = await startRedis();
-    cluster = await TestCluster.start();
-    await cluster.newestLevel();
+    cluster = await acquireSharedCluster();
   });
   afterAll(async () => {
-    await cluster.close();
+    await releaseSharedCluster();
     await redis.stop();
   });
 

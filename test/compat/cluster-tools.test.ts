@@ -2,7 +2,8 @@
 import { Redis as IoRedis } from "ioredis";
 import { createClient } from "redis";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { TestCluster } from "../e2e/harness/cluster.ts";
+import type { TestCluster } from "../e2e/harness/cluster.ts";
+import { acquireSharedCluster, releaseSharedCluster } from "../e2e/harness/shared-cluster.ts";
 import { findProgram, runProgram } from "../e2e/harness/program.ts";
 import { runForAWhile } from "./cluster-tool-runs.ts";
 
@@ -31,8 +32,7 @@ const BENCHMARKS = [
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  cluster = await TestCluster.start();
-  await cluster.newestLevel();
+  cluster = await acquireSharedCluster();
   const client = await cluster.client(0);
   const sets = Array.from({ length: KEYS }, (_, at) => ["SET", `tool:${at}`, "v".repeat(at + 1)]);
   await Promise.all(client.pipeline([...sets, ...COLLECTIONS]));
@@ -40,7 +40,7 @@ beforeAll(async () => {
   await cluster.caughtUp();
 });
 afterAll(async () => {
-  await cluster.close();
+  await releaseSharedCluster();
 });
 
 function port(node: number): string {

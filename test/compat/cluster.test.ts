@@ -6,7 +6,8 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { createCommandTable, UNSUPPORTED_COMMANDS } from "@ferrite/node/simulation";
 import { scaled } from "../depth.ts";
 import { readReply } from "../../packages/node/test/engine/commands/reply-tree.ts";
-import { report, TestCluster } from "../e2e/harness/cluster.ts";
+import { report, type TestCluster } from "../e2e/harness/cluster.ts";
+import { acquireSharedCluster, releaseSharedCluster } from "../e2e/harness/shared-cluster.ts";
 import { freePorts } from "../e2e/harness/free-ports.ts";
 import { EdgeGenerator } from "./cluster-edge-generator.ts";
 import { explainClusterDifference } from "./cluster-explained.ts";
@@ -57,13 +58,12 @@ describe.skipIf(missing !== null)("A cluster", () => {
   beforeAll(async () => {
     [redisPort] = await freePorts(1);
     redis = await startRedis(redisPort);
-    cluster = await TestCluster.start();
-    await cluster.newestLevel();
+    cluster = await acquireSharedCluster();
   });
   afterAll(async () => {
     const sum = compared.reduce((total, one) => total + one.compared, 0);
     report(`${sum} replies compared with redis-server`);
-    await cluster.close();
+    await releaseSharedCluster();
     await redis.stop();
   });
 

@@ -5,7 +5,8 @@
 import { Redis as IoRedis } from "ioredis";
 import { createClient } from "redis";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { TestCluster } from "../e2e/harness/cluster.ts";
+import type { TestCluster } from "../e2e/harness/cluster.ts";
+import { acquireSharedCluster, releaseSharedCluster } from "../e2e/harness/shared-cluster.ts";
 import { eventually } from "../e2e/harness/eventually.ts";
 
 const STREAM = "orders";
@@ -32,8 +33,7 @@ async function connectNodeRedis(node: number) {
 }
 
 beforeAll(async () => {
-  cluster = await TestCluster.start();
-  await cluster.newestLevel();
+  cluster = await acquireSharedCluster();
   producer = connectIoRedis(0);
   first = connectIoRedis(1);
   second = await connectNodeRedis(2);
@@ -42,7 +42,7 @@ afterAll(async () => {
   producer.disconnect();
   first.disconnect();
   second.destroy();
-  await cluster.close();
+  await releaseSharedCluster();
 });
 
 /** Reads and acknowledges a batch, and returns the numbers of its events. */

@@ -4,7 +4,8 @@
  */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { RawClient, request } from "../../packages/node/test/server/redis/support/raw-client.ts";
-import { TestCluster, until } from "../e2e/harness/cluster.ts";
+import { type TestCluster, until } from "../e2e/harness/cluster.ts";
+import { acquireSharedCluster, releaseSharedCluster } from "../e2e/harness/shared-cluster.ts";
 import { freePorts } from "../e2e/harness/free-ports.ts";
 import { ShardedCluster } from "../e2e/harness/sharded-cluster.ts";
 import { missingRedis, startRedis, type RedisServer } from "./redis-server.ts";
@@ -73,14 +74,13 @@ describe.skipIf(missing !== null)("HOTKEYS in a cluster without shards", () => {
   beforeAll(async () => {
     const [port] = await freePorts(1);
     redis = await startRedis(port);
-    cluster = await TestCluster.start();
-    await cluster.newestLevel();
+    cluster = await acquireSharedCluster();
     leader = await cluster.leader();
     ports = [port, cluster.nodes[(leader + 1) % 3].port];
   });
   afterAll(async () => {
     await redis.stop();
-    await cluster.close();
+    await releaseSharedCluster();
   });
 
   describe.each(["2", "3"])("matches Redis in RESP%s", (protocol) => {
@@ -238,7 +238,7 @@ describe.skipIf(missing !== null)("HOTKEYS in a sharded cluster", () => {
   });
   afterAll(async () => {
     await redis.stop();
-    await cluster.close();
+    await releaseSharedCluster();
   });
 
   test.each(["2", "3"])(

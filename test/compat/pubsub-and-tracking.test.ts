@@ -5,7 +5,8 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { scaled } from "../depth.ts";
-import { TestCluster } from "../e2e/harness/cluster.ts";
+import type { TestCluster } from "../e2e/harness/cluster.ts";
+import { acquireSharedCluster, releaseSharedCluster } from "../e2e/harness/shared-cluster.ts";
 import { freePorts } from "../e2e/harness/free-ports.ts";
 import { Conversation, type Line } from "./conversation.ts";
 import { Prng } from "./prng.ts";
@@ -96,10 +97,10 @@ describe.skipIf(missing !== null)("A cluster sends the same data as redis-server
   beforeAll(async () => {
     [redisPort] = await freePorts(1);
     redis = await startRedis(redisPort);
-    cluster = await TestCluster.start();
+    cluster = await acquireSharedCluster();
   });
   afterAll(async () => {
-    await cluster.close();
+    await releaseSharedCluster();
     await redis.stop();
   });
 

@@ -7,7 +7,8 @@ import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { scaled } from "../depth.ts";
 import { escapeBytes } from "../../packages/node/test/engine/commands/transcript.ts";
-import { TestCluster } from "../e2e/harness/cluster.ts";
+import type { TestCluster } from "../e2e/harness/cluster.ts";
+import { acquireSharedCluster, releaseSharedCluster } from "../e2e/harness/shared-cluster.ts";
 import { compareSequences } from "./differential.ts";
 import { Prng } from "./prng.ts";
 import { missingRedis, startRedis, type RedisServer } from "./redis-server.ts";
@@ -37,14 +38,13 @@ describe.skipIf(missing !== null)("Transactions behave as in redis-server:", () 
 
   beforeAll(async () => {
     redis = await startRedis();
-    cluster = await TestCluster.start();
-    await cluster.newestLevel();
+    cluster = await acquireSharedCluster();
     nodes = cluster.nodes.map(
       ({ name, port }) => new SocketTarget(name, { host: "127.0.0.1", port }),
     );
   });
   afterAll(async () => {
-    await cluster.close();
+    await releaseSharedCluster();
     await redis.stop();
   });
 

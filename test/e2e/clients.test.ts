@@ -2,7 +2,8 @@
 import { Redis as IoRedis } from "ioredis";
 import { createClient } from "redis";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { TestCluster, report } from "./harness/cluster.ts";
+import { type TestCluster, report } from "./harness/cluster.ts";
+import { acquireSharedCluster, releaseSharedCluster } from "./harness/shared-cluster.ts";
 import { findProgram, runProgram } from "./harness/program.ts";
 
 const NODES = [0, 1, 2];
@@ -10,10 +11,10 @@ const SCANNED_KEYS = 300;
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  cluster = await TestCluster.start();
+  cluster = await acquireSharedCluster();
 });
 afterAll(async () => {
-  await cluster.close();
+  await releaseSharedCluster();
 });
 
 function port(node: number): number {

@@ -7,11 +7,23 @@ import { mkdtempSync, readFileSync, readdirSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, afterEach, describe, expect, it } from "vitest";
+import {
+  bodyOfARecord,
+  corruptLog,
+  corruptSnapshot,
+  filesOf,
+  flip,
+  killAll,
+  missing,
+  repaired,
+  settled,
+  snapshotTaken,
+  startAll,
+  write,
+} from "./corrupt-disks.ts";
 import { TestCluster, report, until } from "./harness/cluster.ts";
 
 const WRITES = 300;
-/** The size of a log record's header. */
-const recordHeaderBytes = 64;
 const SETTINGS = { "log-segment-bytes": "1mb" };
 /** These settings make a node take a snapshot long before the test's last write. */
 const WITH_SNAPSHOTS = { ...SETTINGS, "snapshot-log-bytes": "64kb" };
@@ -42,104 +54,6 @@ async function start(
   return cluster;
 }
 
-function key(number: number): string {
-  return `key:${number}`;
-}
-
-function valueOf(number: number): string {
-  return `<value ${number}>`.padEnd(200, "v");
-}
-
-/** Writes `count` keys, numbered from `from`, and expects each write to be acknowledged. */
-async function write(
-  target: TestCluster,
-  node: number,
-  from: number,
-  count: number,
-): Promise<void> {
-  const client = await target.client(node);
-  for (let at = from; at < from + count; at += 1) {
-    expect(await client.call("SET", key(at), valueOf(at))).toBe("OK");
-  }
-  client.close();
-}
-
-/** Returns the numbers of the acknowledged writes that are missing or wrong on a node. */
-async function missing(target: TestCluster, node: number, count: number): Promise<number[]> {
-  const client = await target.client(node);
-  const numbers = Array.from({ length: count }, (_, at) => at + 1);
-  const values = (await client.call("MGET", ...numbers.map(key))) as readonly (string | null)[];
-  client.close();
-  return numbers.filter((number, at) => values[at] !== valueOf(number));
-}
-
-/** Waits until all nodes have the same last and applied index. */
-async function settled(target: TestCluster): Promise<void> {
-  await until("all nodes have the same log", async () => {
-    const facts = await Promise.all(target.nodes.map(({ index }) => target.status(index)));
-    const positions = facts.map((each) => `${each.get("last_index")} ${each.get("applied_index")}`);
-    return new Set(positions).size === 1;
-  });
-}
-
-async function killAll(target: TestCluster): Promise<void> {
-  await Promise.all(target.nodes.map(({ index }) => target.end(index, "SIGKILL")));
-}
-
-async function startAll(target: TestCluster): Promise<void> {
-  for (const { index } of target.nodes) target.spawn(index);
-  await Promise.all(target.nodes.map(({ index }) => target.ready(index)));
-}
-
-function flip(path: string, offset: number): void {
-  const bytes = readFileSync(path);
-  bytes[offset] ^= 0x20;
-  writeFileSync(path, bytes);
-}
-
-/** Returns the offset of the body of the first record after `offset`. A bit flipped between records would have no effect. */
-function bodyOfARecord(path: string, offset: number): number {
-  const header = readFileSync(path).indexOf("FREC", offset);
-  if (header < 0) throw new Error(`${path} has no record behind ${offset}`);
-  return header + recordHeaderBytes;
-}
-
-/** Flips a bit in a node's Raft log, inside the value of the write with the given number. */
-function corruptLog(target: TestCluster, node: number, number: number): void {
-  const directory = join(target.nodes[node].dataDir, "log");
-  for (const name of readdirSync(directory).filter((each) => each.endsWith(".log"))) {
-    const offset = readFileSync(join(directory, name)).indexOf(`<value ${number}>`);
-    if (offset >= 0) return flip(join(directory, name), offset + 20);
-  }
-  throw new Error(`write ${number} is not in the log of node ${node}`);
-}
-
-function corruptSnapshot(target: TestCluster, node: number): void {
-  const directory = join(target.nodes[node].dataDir, "snapshots");
-  const name = readdirSync(directory).findLast((each) => /^snapshot-\d+-\d+$/.test(each))!;
-  flip(join(directory, name), 2000);
-}
-
-/** Lists the node's files. The lock file is left out, because a node removes it when it exits without being killed. */
-function filesOf(target: TestCluster, node: number): string[] {
-  const { dataDir } = target.nodes[node];
-  const names = readdirSync(dataDir, { recursive: true, encoding: "utf8" });
-  return names.filter((name) => name !== "lock").toSorted();
-}
-
-async function snapshotTaken(target: TestCluster, node: number): Promise<void> {
-  await until("a snapshot was taken", async () => {
-    return Number((await target.info(node, "raft")).get("raft_snapshot_index")) > 0;
-  });
-}
-
-/** Waits until the repair is complete: the log has regained its former length, and the node may become leader again. */
-async function repaired(target: TestCluster, node: number): Promise<void> {
-  await until(`node ${node} is repaired`, async () => {
-    return (await target.status(node)).get("disk_missing_up_to") === null;
-  });
-}
-
 describe("when one of three disks is corrupt,", () => {
   it("an encrypted node restarts with a record that cannot be decrypted, and recovers all acknowledged writes (S40, R58)", async () => {
     const target = await start(3, ENCRYPTED);
@@ -157,41 +71,6 @@ describe("when one of three disks is corrupt,", () => {
     await target.says(node, "data on disk is corrupt");
     expect(await missing(target, node, WRITES)).toEqual([]);
   });
-
-  it.each(["a follower", "the old leader"])(
-    "%s restarts with a flipped bit in its log, and recovers all acknowledged writes (R42, R58)",
-    async (who) => {
-      const target = await start(3);
-      const leader = await target.leader();
-      const node = who === "a follower" ? (leader + 1) % 3 : leader;
-      const other = (node + 1) % 3;
-      await write(target, other, 1, WRITES);
-      await settled(target);
-      await target.end(node, "SIGKILL");
-      await write(target, other, WRITES + 1, 20);
-      corruptLog(target, node, 150);
-      target.spawn(node);
-      await target.ready(node);
-      await target.says(node, "data on disk is corrupt");
-      const location = /"file":"[^"]+\.log","offsetBytes":\d+/;
-      await until("the file and offset are logged", () => location.test(target.log(node)));
-      await repaired(target, node);
-      await until("the end of the repair is logged", () =>
-        target.log(node).includes("the repair of the corrupt log is complete"),
-      );
-      expect(await missing(target, node, WRITES + 20)).toEqual([]);
-      expect(filesOf(target, node).some((name) => name.endsWith(".log.damaged-1"))).toBe(true);
-      expect(filesOf(target, node)).not.toContain("repair");
-      const facts = await target.status(node);
-      expect(Number(facts.get("disk_damages"))).toBeGreaterThan(0);
-      const audit = await target.call(node, "FERRITE.AUDIT", "RECENT", "200");
-      expect(JSON.stringify(audit)).toContain("disk.repaired");
-      // The node counts towards the quorum again: with another node down, every write needs it.
-      await target.end(other, "SIGKILL");
-      await write(target, node, WRITES + 21, 5);
-      expect(await missing(target, node, WRITES + 25)).toEqual([]);
-    },
-  );
 
   it("a corrupt snapshot is moved aside instead of deleted, and the state is recovered from the peers (R42)", async () => {
     const target = await start(3, WITH_SNAPSHOTS);

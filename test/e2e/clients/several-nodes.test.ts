@@ -1,6 +1,7 @@
 /** An application behind a load balancer, with connections to different nodes. */
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { TestCluster } from "../harness/cluster.ts";
+import type { TestCluster } from "../harness/cluster.ts";
+import { acquireSharedCluster, releaseSharedCluster } from "../harness/shared-cluster.ts";
 import type { RespClient } from "../harness/resp-client.ts";
 
 const NODES = [0, 1, 2];
@@ -15,7 +16,7 @@ let cluster: TestCluster;
 /** The connections to each node, indexed by node. */
 let clients: RespClient[][];
 beforeAll(async () => {
-  cluster = await TestCluster.start();
+  cluster = await acquireSharedCluster();
   clients = await Promise.all(
     NODES.map((node) =>
       Promise.all(Array.from({ length: CONNECTIONS }, () => cluster.client(node))),
@@ -24,7 +25,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   for (const client of clients?.flat() ?? []) client.close();
-  await cluster.close();
+  await releaseSharedCluster();
 });
 
 it("a client ID from another node never matches a local connection", async () => {

@@ -380,13 +380,17 @@ export class TestCluster {
     await Promise.all(this.nodes.map((node) => this.end(node.index, "SIGKILL")));
   }
 
+  /** The first log line about a command that threw. A node survives that, and fault tests tolerate a lost connection. */
+  defect(): string | undefined {
+    return this.nodes
+      .flatMap((_, index) => this.log(index).split("\n"))
+      .find((line) => line.includes("a command threw"));
+  }
+
   /** Kills all processes and removes the directory. */
   async close(): Promise<void> {
     await this.endAll();
-    // Check the logs, because a node survives a command that throws and fault tests tolerate a lost connection.
-    const defect = this.nodes
-      .flatMap((_, index) => this.log(index).split("\n"))
-      .find((line) => line.includes("a command threw"));
+    const defect = this.defect();
     rmSync(this.directory, { recursive: true, force: true });
     if (defect !== undefined) throw new Error(defect);
   }
