@@ -98,7 +98,6 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/e2e/{archive-partition,backup,cold-backups,disk-corruption,disk-full,disk-stall,drills,membership}",
     "test/e2e/edited-configuration",
     "test/{e2e/tiering/value-repair,security/at-rest/refusals,compat/migration/cutover}",
-    "test/promises/releases/rolling-upgrade",
     "test/e2e/{bench-leader,planned-stop,refusals,restarts,state-check,embedding/cluster}",
     "test/e2e/shards/{large-values,operating,local-clusters,backup,semantic-cache}",
     "test/e2e/standby/{live-region,one-shard,promotions,shards}",
@@ -112,6 +111,10 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
 
 const ROOT = join(import.meta.dirname, "..");
 const USES_DEPTH = /from "(?:fast-check|[./]+\/depth\.ts)"/;
+
+const STARTS_PROCESSES = /\/harness\/cluster\.ts"/;
+/** These files start nodes without the end-to-end harness. */
+const REAL_TIME_UNITS = /^packages\/cli\/|\/gossip-service\./;
 
 /** The test files that match globs without `.test.ts`. Paths are relative to the root. */
 export function findTests(globs: readonly string[]): string[] {
@@ -134,6 +137,18 @@ export function testFiles(name: SuiteName, tier?: string): string[] {
     (file) =>
       tier === undefined ||
       tier === (movedTo.get(file) ?? suite.tier) ||
-      (tier === "long" && USES_DEPTH.test(readFileSync(join(ROOT, file), "utf8"))),
+      (tier === "long" && USES_DEPTH.test(sourceOf(file))),
   );
+}
+
+/** Whether a file needs only CPU time, so that no timeout of a real node can fail it on a busy machine. */
+export function onlyComputes(file: string): boolean {
+  const source = sourceOf(file);
+  if (STARTS_PROCESSES.test(source) || REAL_TIME_UNITS.test(file)) return false;
+  if (/^test\/compat\/[^/]+$|\.property\.test\.ts$/.test(file)) return USES_DEPTH.test(source);
+  return /^(?:packages|test\/(?:sim|checkers|fuzz))\//.test(file);
+}
+
+function sourceOf(file: string): string {
+  return readFileSync(join(ROOT, file), "utf8");
 }

@@ -17,6 +17,12 @@ concurrency:
 
 jobs:
   test:
+    name: ${{ matrix.part }}
+    strategy:
+      fail-fast: false
+      matrix:
+        # Every change runs the quick and CI tiers. The nightly run adds one job for each stage of the long tier.
+        part: ${{ fromJSON(contains(fromJSON('["push", "pull_request"]'), github.event_name) && '["ci"]' || '["ci", "computing", "real-time", "benchmarks"]') }}
     runs-on: ubuntu-24.04
     # Debian 12 has the redis-server 7.0 that import and export are tested with. Some tests create network
     # and mount namespaces, which needs a privileged container.
@@ -36,11 +42,12 @@ jobs:
             tar -xj -C /usr/local bin/micromamba
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - name: Run the quick and CI tiers
+        if: matrix.part == 'ci'
         run: .ci/run
-      - name: Run the long tier
-        if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+      - name: Run a stage of the long tier
+        if: matrix.part != 'ci'
         shell: bash
         # Without CI, property tests and fuzzers use fresh seeds.
         run: |
           source .ci/tools
-          env -u CI npm run test:long
+          env -u CI npm run test:long -- ${{ matrix.part }}

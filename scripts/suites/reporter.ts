@@ -1,49 +1,79 @@
-/**
- * A reporter of failures and their causes. Vitest's JSON report omits diffs, errors in suite hooks and errors outside
- * any test.
- */
-import { writeFileSync } from "node:fs";
+/** A vitest reporter that sends the result of each test file to the test runner as soon as the file ends. */
+import { writeSync } from "node:fs";
+import { relative } from "node:path";
 import { stripVTControlCharacters } from "node:util";
 import type { Reporter, SerializedError, TestModule, Vitest } from "vitest/node";
+
+import type { PartResult } from "./results.ts";
+
+/** The file descriptor on which the runner reads one `PartResult` per line. */
+export const RESULTS_DESCRIPTOR = 3;
 
 const MESSAGE_LINES_MAX = 8;
 const DIFFERENCE_LINES_MAX = 16;
 const PLACES_MAX = 3;
 const LINE_CHARACTERS_MAX = 400;
 
-/** The file of failure messages, beside the JSON report. */
-export function failuresFile(reportFile: string): string {
-  return reportFile.replace(/\.json$/, ".failures.json");
+// oxlint-disable-next-line import/no-default-export -- vitest loads a reporter from the default export
+export default class FileResults implements Reporter {
+  #vitest!: Vitest;
+  #unhandledReported = 0;
+
+  onInit(vitest: Vitest): void {
+    this.#vitest = vitest;
+  }
+
+  onTestModuleEnd(module: TestModule): void {
+    const count = (state: "passed" | "failed" | "skipped"): number =>
+      [...module.children.allTests(state)].length;
+    const failures = failuresIn(module);
+    const file = relative(this.#vitest.config.root, module.moduleId);
+    send({
+      part: file,
+      passed: count("passed"),
+      failed: Math.max(count("failed"), Math.min(1, failures.length)),
+      skipped: count("skipped"),
+      durationMs: Math.round(module.diagnostic().duration),
+      failures,
+    });
+    // Vitest reports these errors only at its end, which a killed run never reaches.
+    this.#sendUnhandled(file);
+  }
+
+  onTestRunEnd(modules: readonly TestModule[]): void {
+    const last = modules.at(-1);
+    if (last !== undefined) this.#sendUnhandled(relative(this.#vitest.config.root, last.moduleId));
+  }
+
+  /** An error outside of any test fails the file during which it was thrown, or else `fallback`. */
+  #sendUnhandled(fallback: string): void {
+    const errors = this.#vitest.state.getUnhandledErrors() as SerializedError[];
+    for (const error of errors.slice(this.#unhandledReported)) {
+      const path = error["VITEST_TEST_PATH"];
+      const part = typeof path === "string" ? relative(this.#vitest.config.root, path) : fallback;
+      const failures = [`outside of any test: ${describeError(error)}`];
+      send({ part, passed: 0, failed: 1, skipped: 0, durationMs: 0, failures });
+    }
+    this.#unhandledReported = errors.length;
+  }
 }
 
-// oxlint-disable-next-line import/no-default-export -- vitest loads a reporter from the default export
-export default class Failures implements Reporter {
-  #reportFile: string | undefined;
-
-  onInit({ config: { outputFile } }: Vitest): void {
-    this.#reportFile = typeof outputFile === "string" ? outputFile : outputFile?.["json"];
-  }
-
-  onTestRunEnd(modules: readonly TestModule[], unhandled: readonly SerializedError[]): void {
-    if (this.#reportFile === undefined) throw new Error("--outputFile.json is not given");
-    const failures = [
-      ...modules.flatMap(failuresIn),
-      ...unhandled.map((error) => `outside of any test: ${describeError(error)}`),
-    ];
-    writeFileSync(failuresFile(this.#reportFile), JSON.stringify(failures));
-  }
+function send(result: PartResult): void {
+  writeSync(RESULTS_DESCRIPTOR, `${JSON.stringify(result)}\n`);
 }
 
 function failuresIn(module: TestModule): string[] {
-  const told = (place: string, errors: readonly SerializedError[] = []): string[] =>
-    errors.map((error) => `${module.moduleId}: ${place}${describeError(error)}`);
   const groups = [...module.children.allSuites()];
   const tests = [...module.children.allTests("failed")];
   return [
-    ...told("", module.errors()),
-    ...groups.flatMap((group) => told(`${group.fullName}: `, group.errors())),
-    ...tests.flatMap((test) => told(`${test.fullName}\n`, test.result().errors)),
+    ...describeErrors("", module.errors()),
+    ...groups.flatMap((group) => describeErrors(`${group.fullName}: `, group.errors())),
+    ...tests.flatMap((test) => describeErrors(`${test.fullName}\n`, test.result().errors)),
   ];
+}
+
+function describeErrors(place: string, errors: readonly SerializedError[] = []): string[] {
+  return errors.map((error) => `${place}${describeError(error)}`);
 }
 
 function describeError({ message, diff, stack }: SerializedError): string {

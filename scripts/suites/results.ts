@@ -1,107 +1,101 @@
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+/** The record of test results, which lets a run continue an earlier one. */
+import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
+import { dirname } from "node:path";
 
-import { failuresFile } from "./failures.ts";
-
-/** The result of one step. */
-export interface StepResult {
-  readonly name: string;
+/** The result of a part of a step: one test file, or the whole of a program. */
+export interface PartResult {
+  readonly part: string;
   readonly passed: number;
   readonly failed: number;
   readonly skipped: number;
   readonly durationMs: number;
-  /** Each failed test with the first lines of its error. They are repeated in the final summary. */
+  /** Each failed test with the first lines of its error. */
   readonly failures: readonly string[];
 }
 
-/** The part of vitest's JSON report that we read. */
-interface VitestReport {
-  readonly numPassedTests: number;
-  readonly numFailedTests: number;
-  readonly numPendingTests: number;
-  readonly numTodoTests: number;
+export interface RecordedResult extends PartResult {
+  readonly step: string;
+  /** When the run began that had this result. */
+  readonly runMs: number;
 }
 
 const FAILURES_SHOWN_MAX = 10;
 
-/**
- * Counts the tests of a vitest run. A run that fails without a failed test counts as one failure. That happens if a
- * file does not load, a rejection is unhandled, no test is found, or vitest crashes before it writes the report.
- */
-export function countVitest(
-  reportFile: string,
-  exitCode: number,
-): Omit<StepResult, "name" | "durationMs"> {
-  const report = readReport<VitestReport>(reportFile);
-  const passed = report?.numPassedTests ?? 0;
-  const skipped = (report?.numPendingTests ?? 0) + (report?.numTodoTests ?? 0);
-  let failed = report?.numFailedTests ?? 0;
-  if (failed === 0 && (exitCode !== 0 || passed === 0)) {
-    failed = 1;
-  }
-  const failures = readReport<string[]>(failuresFile(reportFile)) ?? [];
-  return { passed, failed, skipped, failures: failures.slice(0, FAILURES_SHOWN_MAX) };
-}
-
-// oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- the caller knows the format of the file
-function readReport<Report>(file: string): Report | null {
-  if (!existsSync(file)) {
-    return null;
-  }
-  try {
-    return JSON.parse(readFileSync(file, "utf8")) as Report;
-  } catch (error) {
-    if (error instanceof SyntaxError) {
-      return null;
-    }
-    throw error;
-  }
-}
-
-/** The results of the steps run so far, kept in a file so that a second run can add to them. */
-export class ResultFile {
+/** A file with one result per line. Lines are only appended, so a killed run keeps what it has finished. */
+export class ResultRecord {
   readonly #path: string;
-  readonly #results: StepResult[];
+  readonly #results: RecordedResult[];
 
-  constructor(root: string, keepEarlier: boolean) {
-    this.#path = join(root, "results", "tests", "summary.json");
-    if (!keepEarlier) {
-      rmSync(this.#path, { force: true });
-    }
-    this.#results = existsSync(this.#path) ? JSON.parse(readFileSync(this.#path, "utf8")) : [];
-    mkdirSync(dirname(this.#path), { recursive: true });
+  constructor(path: string, keepEarlier: boolean) {
+    this.#path = path;
+    mkdirSync(dirname(path), { recursive: true });
+    if (!keepEarlier) rmSync(path, { force: true });
+    const lines = existsSync(path) ? readFileSync(path, "utf8").split("\n").slice(0, -1) : [];
+    this.#results = lines.map((line) => JSON.parse(line) as RecordedResult);
   }
 
-  /** Returns the path for a vitest run's report, and deletes the files of an earlier run. */
-  reportFile(name: string): string {
-    const path = join(dirname(this.#path), `${name}.json`);
-    rmSync(path, { force: true });
-    rmSync(failuresFile(path), { force: true });
-    return path;
-  }
-
-  add(result: StepResult): void {
+  add(result: RecordedResult): void {
     this.#results.push(result);
-    writeFileSync(this.#path, `${JSON.stringify(this.#results, null, 2)}\n`);
+    appendFileSync(this.#path, `${JSON.stringify(result)}\n`);
   }
 
-  all(): readonly StepResult[] {
-    return this.#results;
+  /** The results of each part's latest run. A part has several if an error was thrown outside of its tests. */
+  latest(): readonly RecordedResult[] {
+    const latestRun = new Map(this.#results.map((result) => [keyOf(result), result.runMs]));
+    return this.#results.filter((result) => result.runMs === latestRun.get(keyOf(result)));
+  }
+
+  /** The parts of a step whose latest run passed. */
+  passedParts(step: string): ReadonlySet<string> {
+    const results = this.latest().filter((result) => result.step === step);
+    const failed = partsOf(results.filter((result) => result.failed > 0));
+    return partsOf(results).difference(failed);
+  }
+
+  /** The failures that a later run did not repeat. */
+  unrepeatedFailures(): readonly RecordedResult[] {
+    return this.#results.filter(
+      ({ step, part, failed }) => failed > 0 && this.passedParts(step).has(part),
+    );
   }
 }
 
-/** Returns one line per step, and the machine-readable total `N passed, N failed`. */
-export function describeResults(results: readonly StepResult[]): string {
-  const width = Math.max(0, ...results.map((result) => result.name.length));
-  const lines = results.map((result) => {
-    const counts = `${result.passed} passed, ${result.failed} failed, ${result.skipped} skipped`;
-    const seconds = (result.durationMs / 1000).toFixed(1);
-    const mark = result.failed > 0 ? "FAIL" : "ok";
-    const line = `  ${mark.padEnd(4)}  ${result.name.padEnd(width)}  ${counts}, ${seconds} s`;
-    const details = result.failures.map((text) => text.replaceAll(/^/gm, "        "));
-    return [line, ...details].join("\n");
+function keyOf({ step, part }: RecordedResult): string {
+  return `${step}\n${part}`;
+}
+
+function partsOf(results: readonly PartResult[]): Set<string> {
+  return new Set(results.map(({ part }) => part));
+}
+
+export function describeFailures({ part, failures }: PartResult): string[] {
+  return failures.map((failure) => `${part}: ${failure}`);
+}
+
+/** Returns one line per step with its failures, and the machine-readable total `N passed, N failed`. */
+export function describeResults(results: readonly RecordedResult[]): string {
+  const steps = Map.groupBy(results, ({ step }) => step);
+  const width = Math.max(0, ...steps.keys().map((name) => name.length));
+  const lines = steps.entries().flatMap(([name, parts]) => {
+    const mark = sum(parts, "failed") > 0 ? "FAIL" : "ok";
+    const counts = `${describeTotal(parts)}, ${sum(parts, "skipped")} skipped`;
+    const seconds = (sum(parts, "durationMs") / 1000).toFixed(1);
+    const failures = parts.flatMap(describeFailures).slice(0, FAILURES_SHOWN_MAX);
+    return [
+      `  ${mark.padEnd(4)}  ${name.padEnd(width)}  ${counts}, ${seconds} s`,
+      ...failures.map((text) => text.replaceAll(/^/gm, "        ")),
+    ];
   });
-  const passed = results.reduce((sum, result) => sum + result.passed, 0);
-  const failed = results.reduce((sum, result) => sum + result.failed, 0);
-  return [...lines, `${passed} passed, ${failed} failed`].join("\n");
+  return [...lines, describeTotal(results)].join("\n");
+}
+
+function describeTotal(results: readonly PartResult[]): string {
+  return `${sum(results, "passed")} passed, ${sum(results, "failed")} failed`;
+}
+
+function sum(
+  results: readonly PartResult[],
+  field: "passed" | "failed" | "skipped" | "durationMs",
+): number {
+  return results.reduce((total, result) => total + result[field], 0);
 }

@@ -1,58 +1,69 @@
 /** Defines the steps of each test tier, and which of them run in parallel. `test/tiers.ts` assigns the test files. */
-import type { SuiteName, Tier } from "../../test/tiers.ts";
+import { onlyComputes, SUITES, testFiles, type SuiteName, type Tier } from "../../test/tiers.ts";
 
 export interface Step {
   readonly name: string;
-  /** The tests of a vitest project are counted one by one; a program counts as one test. */
-  readonly kind: "vitest" | "program";
   /** Arguments for Node.js, relative to the root. */
   readonly args: readonly string[];
+  /** The test files, if the step runs vitest. Any other program counts as one test. */
+  readonly files?: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  /** Added to the process's nice value, so that it uses only the CPU time that other lanes leave. */
-  readonly niceness: number;
   /** The timeout is several times the step's usual duration, so that only a step that hangs is stopped. */
   readonly timeoutMs: number;
 }
 
-/** The steps of a lane run one after another. */
-export type Lane = readonly Step[];
-/** Stages run one after another, and the lanes of a stage run side by side. */
-export type Plan = readonly (readonly Lane[])[];
-
-const MINUTE_MS = 60_000;
-/** The niceness of work that never reads a clock. Such work still gets a tenth of a normal process's CPU time. */
-const BACKGROUND = 10;
-/** The niceness of tests that have real sockets and timeouts but mostly compute. */
-const LOW = 5;
-
-function program(name: string, minutes: number, ...args: string[]): Step {
-  return { name, kind: "program", args, niceness: 0, timeoutMs: minutes * MINUTE_MS };
+export interface Stage {
+  readonly name: string;
+  readonly stepsAtOnce: number;
+  /** The steps start in this order, so the longest ones come first. */
+  readonly steps: readonly Step[];
 }
 
-function simulator(name: string, minutes: number, ...args: string[]): Step {
+/** Stages run one after another. */
+export type Plan = readonly Stage[];
+
+const MINUTE_MS = 60_000;
+const SUITE_MINUTES: Readonly<Record<Tier, number>> = { quick: 30, ci: 50, long: 100 };
+
+function program(name: string, minutes: number, ...args: string[]): Step {
+  return { name, args, timeoutMs: minutes * MINUTE_MS };
+}
+
+function fromSource(name: string, minutes: number, ...args: string[]): Step {
   const flags = ["--conditions=@ferrite/source", "--disable-warning=ExperimentalWarning"];
   return program(name, minutes, ...flags, ...args);
 }
 
-/** Makes the steps that run vitest projects in one tier. */
-function suitesOf(tier: Tier, minutes: number): (name: SuiteName, workers?: number) => Step {
-  return (name, workers = 1) => {
-    const args = ["run", "--project", name, "--maxWorkers", String(workers)];
-    const step = program(name, minutes, "node_modules/vitest/vitest.mjs", ...args);
-    return { ...step, kind: "vitest", env: { TEST_TIER: tier } };
+/** Runs the files that a tier has of some suites, in one vitest process. */
+function suites(tier: Tier, names: readonly SuiteName[], workers = 1): Required<Step> {
+  const args = ["run", `--maxWorkers=${workers}`, ...names.map((name) => `--project=${name}`)];
+  return {
+    ...program(names.join(", "), SUITE_MINUTES[tier], "node_modules/vitest/vitest.mjs", ...args),
+    files: names.flatMap((name) => testFiles(name, tier)),
+    env: { TEST_TIER: tier },
   };
 }
 
-function nice(niceness: number, lane: Lane): Lane {
-  return lane.map((step) => ({ ...step, niceness }));
+function only(step: Required<Step>, isWanted: (file: string) => boolean): Required<Step> {
+  return { ...step, files: step.files.filter(isWanted) };
 }
 
-const quick = suitesOf("quick", 30);
-const ci = suitesOf("ci", 50);
-const long = suitesOf("long", 120);
+/** Repeats a step with every eligible value on disk. */
+function withColdValues(name: string, step: Required<Step>): Step {
+  return { ...step, name, env: { ...step.env, SPILL_ALL: "1" } };
+}
+
+/** Splits a program that takes `--part`, so that a killed run loses little and both cores stay busy. */
+function inParts(count: number, step: Step): Step[] {
+  return Array.from({ length: count }, (_, index) => `${index + 1}/${count}`).map((part) => ({
+    ...step,
+    name: `${step.name} ${part}`,
+    args: [...step.args, "--part", part],
+  }));
+}
 
 const LINT = ["--type-aware", "--report-unused-disable-directives"];
-const checks: Lane = [
+const checks: readonly Step[] = [
   program("format", 10, "node_modules/oxfmt/bin/oxfmt", "--check"),
   program("boundaries", 10, "scripts/boundaries.ts"),
   program("tidy", 10, "scripts/tidy.ts"),
@@ -67,77 +78,79 @@ const SMOKE_ROWS =
   "bare-set-follower,bare-get,bare-blpop-p50,acl-denied,auth-flood,tls-get,at-rest-set,gap-hash,memory,memory-zset";
 
 const SEEDS = "test/sim/main.ts";
-const fewSeeds = simulator("sim seeds", 30, SEEDS, "--seeds", "3");
-const keptSeeds = simulator("kept seeds", 50, SEEDS, "--kept", "--seeds", "1");
-const manySeeds = simulator("sim seeds", 120, SEEDS, "--seeds", "500", "--jobs", "2");
-const COLD_SEEDS = ["--seeds", "30", "--from", "1000001", "--jobs", "2"];
-const coldSeeds = simulator("sim seeds with tiering", 120, SEEDS, ...COLD_SEEDS);
-const mutations = simulator("mutations", 120, "test/sim/mutations/main.ts", "--jobs", "2");
-/** The tests that compare commands with redis-server, with every eligible value on disk. */
-const spilled: Step = {
-  ...ci("compat"),
-  name: "compat with cold values",
-  env: { TEST_TIER: "ci", SPILL_ALL: "1" },
-};
-const spilledUnits: Step = {
-  ...quick("unit"),
-  name: "transcripts with cold values",
-  args: [...quick("unit").args, "packages/node/test/engine/commands"],
-  env: { TEST_TIER: "quick", SPILL_ALL: "1" },
-};
-const cost = program("cost", 120, "test/bench/cost/main.ts");
-const bench = program("bench smoke", 20, "test/bench/main.ts", "--quick", "--rows", SMOKE_ROWS);
-const wide = simulator("wide smoke", 20, "test/bench/wide/main.ts", "--quick");
 const SMALL_TIERING = "--data 64 --maxmemory 8 --seconds 0.5 --drained 500".split(" ");
-const tiering = simulator("tiering smoke", 20, "test/bench/tiering/main.ts", ...SMALL_TIERING);
 
-export const verification: Plan = [[[...checks, quick("repository", 2)]]];
+export const verification: Plan = [
+  { name: "checks", stepsAtOnce: 1, steps: [...checks, suites("quick", ["repository"], 2)] },
+];
+
+const quick: Stage = {
+  name: "quick",
+  stepsAtOnce: 2,
+  steps: [
+    suites("quick", ["unit"], 2),
+    ...checks,
+    ...(["repository", "smoke", "sim"] as const).map((name) => suites("quick", [name])),
+    fromSource("sim seeds", 30, SEEDS, "--seeds", "3"),
+  ],
+};
+
+const ci: Stage = {
+  name: "ci",
+  stepsAtOnce: 3,
+  steps: [
+    suites("ci", ["e2e"], 2),
+    ...(["compat", "security", "upgrade", "unit", "repository"] as const).map((name) =>
+      suites("ci", [name]),
+    ),
+  ],
+};
+
+const ALL_SUITES = Object.keys(SUITES) as SuiteName[];
+
+/** These tests mostly wait, so several run at once. No work that needs the CPU runs beside them. */
+const realTime: Stage = {
+  name: "real-time",
+  stepsAtOnce: 1,
+  steps: [
+    { ...only(suites("long", ALL_SUITES, 4), (file) => !onlyComputes(file)), name: "processes" },
+    withColdValues("compat with cold values", suites("ci", ["compat"], 3)),
+  ],
+};
+
+/** Each of these steps keeps one core busy, and none depends on a timeout. */
+const computing: Stage = {
+  name: "computing",
+  stepsAtOnce: 2,
+  steps: [
+    fromSource("sim seeds", 60, SEEDS, "--seeds", "500"),
+    ...(["unit", "sim", "compat", "fuzz"] as const).map((name) =>
+      only(suites("long", [name]), onlyComputes),
+    ),
+    program("cost", 60, "test/bench/cost/main.ts"),
+    ...inParts(4, fromSource("mutations", 60, "test/sim/mutations/main.ts")),
+    fromSource("sim seeds with tiering", 60, SEEDS, "--seeds", "30", "--from", "1000001"),
+    fromSource("regression seeds", 50, SEEDS, "--kept", "--seeds", "1"),
+    withColdValues(
+      "transcripts with cold values",
+      only(suites("quick", ["unit"]), (file) => file.includes("/test/engine/commands/")),
+    ),
+  ],
+};
+
+/** These runs only check that the benchmarks work. Each has real timeouts and uses both cores. */
+const benchmarks: Stage = {
+  name: "benchmarks",
+  stepsAtOnce: 1,
+  steps: [
+    program("bench smoke", 20, "test/bench/main.ts", "--quick", "--rows", SMOKE_ROWS),
+    fromSource("wide smoke", 20, "test/bench/wide/main.ts", "--quick"),
+    fromSource("tiering smoke", 20, "test/bench/tiering/main.ts", ...SMALL_TIERING),
+  ],
+};
 
 export const tiers: ReadonlyMap<string, Plan> = new Map<Tier, Plan>([
-  [
-    "quick",
-    [
-      [
-        [...checks, quick("repository"), quick("smoke"), quick("sim"), fewSeeds],
-        [quick("unit", 2)],
-      ],
-    ],
-  ],
-  [
-    "ci",
-    [
-      [
-        [ci("e2e", 2), ci("unit")],
-        [ci("security"), ci("upgrade")],
-        [ci("compat"), ci("repository")],
-      ],
-    ],
-  ],
-  [
-    "long",
-    [
-      [
-        [
-          long("manual"),
-          long("package"),
-          long("e2e"),
-          long("security"),
-          long("fuzz"),
-          long("chaos"),
-        ],
-        nice(LOW, [
-          long("unit"),
-          long("compat"),
-          long("upgrade"),
-          long("repository"),
-          spilled,
-          spilledUnits,
-          cost,
-        ]),
-        nice(BACKGROUND, [mutations, keptSeeds, manySeeds, coldSeeds, long("sim")]),
-      ],
-      // The benchmarks run alone, because other suites would distort their figures.
-      [[bench, wide, tiering]],
-    ],
-  ],
+  ["quick", [quick]],
+  ["ci", [ci]],
+  ["long", [computing, realTime, benchmarks]],
 ]);

@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { tiers } from "../../scripts/suites/steps.ts";
 import { PlantedTree, repository } from "./planted-tree.ts";
 
-const steps = [...tiers.values()].flat(3);
+const steps = [...tiers.values()].flat().flatMap((stage) => stage.steps);
 
 /** Returns the program and the arguments with which CI runs the named check. */
 function gateArguments(name: string): [string, ...string[]] {

@@ -2,6 +2,7 @@
  * Mutation testing: plants known defects one at a time and requires the simulator to catch each.
  *
  *   pnpm mutations [--only R04,C01]   run all mutations or the given ones; --jobs P uses P processes
+ *   pnpm mutations --part 2/4         run the second of four equal parts
  *   pnpm mutations --list             list the mutations
  *   pnpm mutations --json FILE        write the results to a file
  *
@@ -42,6 +43,7 @@ const ending = new AbortController();
 const { values } = parseArgs({
   options: {
     only: { type: "string" },
+    part: { type: "string", default: "1/1" },
     jobs: { type: "string", default: "1" },
     list: { type: "boolean", default: false },
     json: { type: "string" },
@@ -76,7 +78,12 @@ async function hunt(
 }
 
 function chosen(): readonly Mutation[] {
-  if (values.only === undefined) return MUTATIONS;
+  if (values.only === undefined) {
+    const [part, count] = values.part.split("/").map(Number);
+    const share = MUTATIONS.filter((_, index) => index % count === part - 1);
+    if (share.length === 0) throw new RangeError(`--part takes a fraction such as 2/4`);
+    return share;
+  }
   const wanted = values.only.split(",");
   const found = MUTATIONS.filter(({ id, bugs }) =>
     wanted.some((name) => id === name || bugs.includes(name)),
