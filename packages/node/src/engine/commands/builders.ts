@@ -15,18 +15,10 @@ import {
   type WriteCommand,
   type PromptCommand,
 } from "./command.ts";
-import { basicCost } from "./costs.ts";
 import { parseSyntax } from "./syntax.ts";
 
 /** The fields that a declaration may omit. `categories` names only the ones that the group and the flags do not imply. */
-type Defaulted =
-  | "flags"
-  | "categories"
-  | "keySpecs"
-  | "arguments"
-  | "arity"
-  | "complexity"
-  | "cost";
+type Defaulted = "flags" | "categories" | "keySpecs" | "arguments" | "arity" | "complexity";
 
 /** `syntax` gives the `arguments` in the notation of `syntax.ts`. */
 interface WithSyntax {
@@ -44,8 +36,17 @@ export type SharedFacts = Pick<CommandFacts, "group"> &
   WithSyntax &
   Partial<Omit<WriteCommand, "kind" | "name" | "run" | "waits">>;
 
+type Sharing<Field extends "since" | "cost"> = SharedFacts & Pick<WriteCommand, Field>;
+
+/** A command states its `since` and its `cost`, unless the shared facts do. */
 export interface Builder<Command> {
-  (name: string, shared: SharedFacts & { since: string }, own: Declared<Command, "since">): Command;
+  (
+    name: string,
+    shared: Sharing<"since" | "cost">,
+    own: Declared<Command, "since" | "cost">,
+  ): Command;
+  (name: string, shared: Sharing<"since">, own: Declared<Command, "since">): Command;
+  (name: string, shared: Sharing<"cost">, own: Declared<Command, "cost">): Command;
   (name: string, shared: CommandGroup | SharedFacts, own: Declared<Command, never>): Command;
 }
 
@@ -68,7 +69,6 @@ export function builderOf<Command extends CommandSpec>(kind: Command["kind"]): B
       name,
       arity: kind === "container" ? -2 : arityOf(name, parts),
       complexity: kind === "container" ? "Depends on the subcommand" : "O(1)",
-      cost: kind === "read" || kind === "write" ? basicCost : undefined,
       docFlags: facts.deprecatedSince === undefined ? undefined : ["deprecated"],
       ...facts,
       flags,

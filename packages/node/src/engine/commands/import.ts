@@ -14,7 +14,7 @@ import type {
   WriteContext,
 } from "./command.ts";
 import { scan } from "./generic/scan-commands.ts";
-import { addScan } from "./costs.ts";
+import { basicCost, addScan } from "./costs.ts";
 import { replyHelp } from "./registry/help.ts";
 import type { CommandTable } from "./registry/table.ts";
 
@@ -32,12 +32,14 @@ const SHARED = {
 } as const;
 
 const begin: WriteCommand = write("ferrite.import|begin", IMPORT, {
+  cost: basicCost,
   ...SHARED,
   summary: "Begins an import, during which expired keys are hidden but not removed",
   syntax: "id",
 });
 
 const apply: WriteCommand = write("ferrite.import|apply", IMPORT, {
+  cost: basicCost,
   ...SHARED,
   summary: "Runs the writes of another server at most once, and either all of them or none",
   complexity: "Depends on the commands",
@@ -47,6 +49,7 @@ const apply: WriteCommand = write("ferrite.import|apply", IMPORT, {
 });
 
 const end: WriteCommand = write("ferrite.import|end", IMPORT, {
+  cost: basicCost,
   ...SHARED,
   summary: "Ends an import, and returns the number of keys that were evicted during it",
   syntax: "id",

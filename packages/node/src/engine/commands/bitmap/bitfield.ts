@@ -1,6 +1,7 @@
 /** BITFIELD and BITFIELD_RO. */
 import type { Argv } from "../../resp/argv.ts";
 import { keyAt, read, write } from "../builders.ts";
+import { basicCost } from "../costs.ts";
 import type { KeyFlag, ReadCommand, WriteCommand, KeyContext } from "../command.ts";
 import { STRING_TOO_LONG } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -174,6 +175,7 @@ export const bitfieldRo: ReadCommand = read("bitfield_ro", "bitmap", {
   since: "6.0.0",
   flags: ["fast"],
   syntax: `key [<${GET}>...]`,
+  cost: basicCost,
   run(context) {
     const operations = readFieldOperations(context);
     if (operations === null) return;

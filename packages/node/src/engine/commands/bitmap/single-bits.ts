@@ -1,6 +1,7 @@
 /** GETBIT and SETBIT. */
 import { parseSmallInteger, integerAt } from "../arguments/integer.ts";
 import { read, write } from "../builders.ts";
+import { basicCost } from "../costs.ts";
 import type { ReadCommand, WriteCommand } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { growthCost } from "../string/costs.ts";
@@ -18,6 +19,7 @@ export const getbit: ReadCommand = read("getbit", "bitmap", {
   since: "2.2.0",
   flags: ["fast"],
   syntax: "key offset:integer",
+  cost: basicCost,
   run(context) {
     const offset = readBitOffset(context, 2);
     if (offset === NO_OFFSET) return;

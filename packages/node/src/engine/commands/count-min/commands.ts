@@ -4,7 +4,7 @@ import type { Argv } from "../../resp/argv.ts";
 import { parseInteger, integerAt } from "../arguments/integer.ts";
 import { read, write, type SharedFacts } from "../builders.ts";
 import type { ReadCommand, WriteCommand, WriteContext, KeyContext } from "../command.ts";
-import { endOfKeys } from "../costs.ts";
+import { basicCost, endOfKeys } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { GROWN_KEY, MERGED_KEYS } from "../sketch/key-specs.ts";
@@ -140,6 +140,7 @@ export const cmsInfo: ReadCommand = read("cms.info", COUNT_MIN, {
   summary: "Returns information about a count-min sketch",
   flags: ["fast"],
   syntax: "key",
+  cost: basicCost,
   run(context) {
     const { reply } = context;
     const sketch = requireSketch(context, 1);

@@ -1,6 +1,7 @@
 /** CF.SCANDUMP and CF.LOADCHUNK, which copy a cuckoo filter in chunks. */
 import { ValueType } from "@ferrite/storage";
 import { read, write } from "../builders.ts";
+import { basicCost } from "../costs.ts";
 import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
@@ -59,6 +60,7 @@ export const cfScandump: ReadCommand = read("cf.scandump", "probabilistic", {
   flags: ["fast"],
   categories: ["slow"],
   syntax: "key iterator:integer",
+  cost: basicCost,
   /** The iterator is 0 for the header, and after that one more than the number of slots returned so far. */
   run(context) {
     const { argv, reply } = context;

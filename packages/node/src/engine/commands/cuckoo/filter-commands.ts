@@ -2,6 +2,7 @@
 import { ValueType } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
 import { read, write } from "../builders.ts";
+import { basicCost } from "../costs.ts";
 import type { ReadCommand, WriteCommand } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
@@ -90,6 +91,7 @@ export const cfInfo: ReadCommand = read("cf.info", "probabilistic", {
   since: "1.0.0",
   flags: ["fast"],
   syntax: "key",
+  cost: basicCost,
   run(context) {
     const filter = requireFilter(context);
     if (filter === null) return;
@@ -117,6 +119,7 @@ export const cfDebug: ReadCommand = read("cf.debug", "probabilistic", {
   since: "1.0.0",
   flags: ["fast"],
   syntax: "key",
+  cost: basicCost,
   run(context) {
     const filter = requireFilter(context);
     if (filter === null) return;

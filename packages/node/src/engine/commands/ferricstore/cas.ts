@@ -1,4 +1,5 @@
 import { write } from "../builders.ts";
+import { basicCost } from "../costs.ts";
 import type { WriteCommand } from "../command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -16,6 +17,7 @@ export const cas: WriteCommand = write("cas", "ferrite", {
   flags: ["denyoom", "fast"],
   categories: ["string"],
   syntax: "key expected new [EX seconds:integer]",
+  cost: basicCost,
   run(context) {
     const { argv, reply, nowMs } = context;
     let expireAtMs = KEEP_EXPIRY;

@@ -3,6 +3,7 @@ import type { EntryRef } from "@ferrite/storage";
 import { nameIn } from "../arguments/database.ts";
 import { parseSmallInteger } from "../arguments/integer.ts";
 import { keyAt, write } from "../builders.ts";
+import { basicCost } from "../costs.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { COMPUTE_MS } from "../computations.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -89,6 +90,7 @@ export const fetchOrComputeResult: WriteCommand = write("fetch_or_compute_result
   flags: ["denyoom"],
   keySpecs: [keyAt(1, "OW", "update")],
   syntax: "key value milliseconds:integer",
+  cost: basicCost,
   run(context) {
     const { argv, computations, keyspace, nowMs, reply } = context;
     const milliseconds = parseSmallInteger(argv.buffer, argv.starts[3], argv.ends[3]);
@@ -109,6 +111,7 @@ export const fetchOrComputeError: WriteCommand = write("fetch_or_compute_error",
   complexity: "O(N) where N is the number of blocked clients",
   keySpecs: [keyAt(1, "OW", "update")],
   syntax: "key message",
+  cost: basicCost,
   run(context) {
     const { argv, computations, keyspace, nowMs, reply } = context;
     // A RESP error is a single line.

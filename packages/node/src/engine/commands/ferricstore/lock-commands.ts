@@ -1,6 +1,7 @@
 /** The lock commands of FerricStore. A lock is an expiring string whose value is its owner. */
 import type { EntryRef } from "@ferrite/storage";
 import { keyAt, write } from "../builders.ts";
+import { basicCost } from "../costs.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { NOT_AN_INTEGER, refused, SYNTAX_ERROR } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -31,6 +32,7 @@ export const lock: WriteCommand = write("lock", FERRICSTORE, {
     "Acquires or extends a lock with a TTL. With `FENCING`, returns an increasing fencing token",
   flags: ["denyoom", "fast"],
   syntax: "key owner milliseconds:integer [FENCING]",
+  cost: basicCost,
   run(context) {
     const { argv, reply } = context;
     const isFenced = argv.count === 5 && argv.isWord(4, "FENCING");
@@ -57,6 +59,7 @@ export const unlock: WriteCommand = write("unlock", FERRICSTORE, {
   flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete")],
   syntax: "key owner",
+  cost: basicCost,
   run(context) {
     const { argv, keyspace, nowMs, reply } = context;
     const ref = ownLock(context);
@@ -75,6 +78,7 @@ export const extend: WriteCommand = write("extend", FERRICSTORE, {
   summary: "Sets a new time to live on a lock that the caller holds",
   flags: ["fast"],
   syntax: "key owner milliseconds:integer",
+  cost: basicCost,
   run(context) {
     const { keyspace, reply } = context;
     const endMs = lockEndMs(context, 3);

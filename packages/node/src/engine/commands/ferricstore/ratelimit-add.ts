@@ -6,6 +6,7 @@
  *               |<--- sliding window -->| now
  */
 import { write } from "../builders.ts";
+import { basicCost } from "../costs.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findString, NOT_A_STRING } from "../string/value.ts";
@@ -28,6 +29,7 @@ export const ratelimitAdd: WriteCommand = write("ratelimit.add", "ferrite", {
   flags: ["denyoom", "fast"],
   categories: ["string"],
   syntax: "key window-milliseconds:integer max:integer [count:integer]",
+  cost: basicCost,
   run(context) {
     const { argv, reply, nowMs } = context;
     const windowMs = positiveArgument(context, 2);

@@ -4,7 +4,7 @@ import { LEVEL_0_4 } from "../../feature-level.ts";
 import { databaseBit, readDatabase, usableDatabase } from "../arguments/database.ts";
 import { read, write, type SharedFacts } from "../builders.ts";
 import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
-import { flushCost } from "../costs.ts";
+import { basicCost, flushCost } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { flushesLazily } from "../../replay/level-rules.ts";
 
@@ -37,6 +37,7 @@ export const dbsize: ReadCommand = read("dbsize", "server", {
   flags: ["readonly", "fast"],
   categories: ["keyspace"],
   tips: ["request_policy:all_shards", "response_policy:agg_sum"],
+  cost: basicCost,
   run: ({ reply, keyspace, slots }) =>
     reply.integer(
       Math.max(keyspace.sizeOf(keyspace.database) - (slots?.record?.hiddenKeys ?? 0), 0),

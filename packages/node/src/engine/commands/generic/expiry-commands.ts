@@ -1,5 +1,6 @@
 /** The commands that set, remove and report the expiry of a key. */
 import { keyAt, read, write, type SharedFacts } from "../builders.ts";
+import { basicCost } from "../costs.ts";
 import type { ReadCommand, WriteCommand, KeyContext, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findKey, findKeyUntouched } from "../lookup.ts";
@@ -85,6 +86,7 @@ export const expire: WriteCommand = write("expire", EXPIRE, {
   summary: "Sets the time to live of a key in seconds",
   since: "1.0.0",
   syntax: `key seconds:integer ${CONDITION}`,
+  cost: basicCost,
   run: (context) => setExpiry(context, { unit: "seconds", origin: "now" }, "expire"),
 });
 
@@ -92,6 +94,7 @@ export const pexpire: WriteCommand = write("pexpire", EXPIRE, {
   summary: "Sets the time to live of a key in milliseconds",
   since: "2.6.0",
   syntax: `key milliseconds:integer ${CONDITION}`,
+  cost: basicCost,
   run: (context) => setExpiry(context, { unit: "milliseconds", origin: "now" }, "pexpire"),
 });
 
@@ -99,6 +102,7 @@ export const expireat: WriteCommand = write("expireat", EXPIRE, {
   summary: "Sets the expiration time of a key to a Unix time in seconds",
   since: "1.2.0",
   syntax: `key unix-time-seconds:unix-time ${CONDITION}`,
+  cost: basicCost,
   run: (context) => setExpiry(context, { unit: "seconds", origin: "epoch" }, "expireat"),
 });
 
@@ -106,6 +110,7 @@ export const pexpireat: WriteCommand = write("pexpireat", EXPIRE, {
   summary: "Sets the expiration time of a key to a Unix time in milliseconds",
   since: "2.6.0",
   syntax: `key unix-time-milliseconds:unix-time ${CONDITION}`,
+  cost: basicCost,
   run: (context) => setExpiry(context, { unit: "milliseconds", origin: "epoch" }, "pexpireat"),
 });
 
@@ -115,6 +120,7 @@ export const persist: WriteCommand = write("persist", "generic", {
   flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "update")],
   syntax: "key",
+  cost: basicCost,
   run(context) {
     const { keyspace, reply } = context;
     const ref = findKey(context, 1);
@@ -134,6 +140,7 @@ export const ttl: ReadCommand = read("ttl", "generic", {
   syntax: "key",
   history: [["2.8.0", "Returns -2 if the key does not exist."]],
   tips: ["nondeterministic_output"],
+  cost: basicCost,
   run: (context) => replyExpiry(context, { unit: "seconds", origin: "now" }),
 });
 
@@ -144,6 +151,7 @@ export const pttl: ReadCommand = read("pttl", "generic", {
   syntax: "key",
   history: [["2.8.0", "Returns -2 if the key does not exist."]],
   tips: ["nondeterministic_output"],
+  cost: basicCost,
   run: (context) => replyExpiry(context, { unit: "milliseconds", origin: "now" }),
 });
 
@@ -152,6 +160,7 @@ export const expiretime: ReadCommand = read("expiretime", "generic", {
   since: "7.0.0",
   flags: ["fast"],
   syntax: "key",
+  cost: basicCost,
   run: (context) => replyExpiry(context, { unit: "seconds", origin: "epoch" }),
 });
 
@@ -160,6 +169,7 @@ export const pexpiretime: ReadCommand = read("pexpiretime", "generic", {
   since: "7.0.0",
   flags: ["fast"],
   syntax: "key",
+  cost: basicCost,
   run: (context) => replyExpiry(context, { unit: "milliseconds", origin: "epoch" }),
 });
 

@@ -1,5 +1,6 @@
 /** The commands that test for keys of any type and delete them. */
 import { keyAt, keyRange, read, write, type SharedFacts } from "../builders.ts";
+import { basicCost } from "../costs.ts";
 import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findKeyUntouched } from "../lookup.ts";
@@ -30,6 +31,7 @@ export const exists: ReadCommand = read("exists", KEY_COUNT, {
   summary: "Returns how many of the given keys exist",
   since: "1.0.0",
   history: [["3.0.3", "Accepts multiple keys."]],
+  cost: basicCost,
   /** A key named twice counts twice. */
   run(context) {
     let count = 0;
@@ -46,6 +48,7 @@ export const type: ReadCommand = read("type", "generic", {
   flags: ["fast"],
   keySpecs: [keyAt(1, "RO")],
   syntax: "key",
+  cost: basicCost,
   run(context) {
     const ref = findKeyUntouched(context, 1);
     context.reply.simple(ref === 0 ? "none" : typeName(context.keyspace.type(ref)));
@@ -55,6 +58,7 @@ export const type: ReadCommand = read("type", "generic", {
 export const touch: ReadCommand = read("touch", KEY_COUNT, {
   summary: "Updates the last access time of keys and returns how many exist",
   since: "3.2.1",
+  cost: basicCost,
   /** Access times are local, so this updates only the client's node. It ignores CLIENT NO-TOUCH. */
   run(context) {
     const { keyspace, nowMs } = context;
@@ -76,6 +80,7 @@ export const del: WriteCommand = write("del", "generic", {
   keySpecs: [keyRange(1, -1, "RM", "delete")],
   syntax: "key...",
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
+  cost: basicCost,
   run: removeKeys,
 });
 
@@ -87,5 +92,6 @@ export const unlink: WriteCommand = write("unlink", "generic", {
   keySpecs: [keyRange(1, -1, "RM", "delete")],
   syntax: "key...",
   tips: ["request_policy:multi_shard", "response_policy:agg_sum"],
+  cost: basicCost,
   run: removeKeys,
 });

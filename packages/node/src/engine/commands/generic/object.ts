@@ -1,5 +1,6 @@
 /** OBJECT and its subcommands. */
 import { container, keyAt, read, type SharedFacts } from "../builders.ts";
+import { basicCost } from "../costs.ts";
 import type { ContainerCommand, ReadCommand } from "../command.ts";
 import { findKeyUntouched } from "../lookup.ts";
 import { replyHelp } from "../registry/help.ts";
@@ -16,6 +17,7 @@ const objectEncoding: ReadCommand = read("object|encoding", INSPECTION, {
   summary: "Returns the internal encoding of a value",
   differs: "the name can differ, because values are laid out differently",
   since: "2.2.3",
+  cost: basicCost,
   run(context) {
     const { keyspace, reply } = context;
     const ref = findKeyUntouched(context, 2);
@@ -35,6 +37,7 @@ const objectIdletime: ReadCommand = read("object|idletime", INSPECTION, {
     "scripts",
   since: "2.2.3",
   isNodeSpecific: true,
+  cost: basicCost,
   run(context) {
     const { keyspace, nowMs, reply } = context;
     const ref = findKeyUntouched(context, 2);
@@ -55,6 +58,7 @@ const objectFreq: ReadCommand = read("object|freq", INSPECTION, {
     "scripts",
   since: "4.0.0",
   isNodeSpecific: true,
+  cost: basicCost,
   run(context) {
     const { keyspace, nowMs, reply } = context;
     const ref = findKeyUntouched(context, 2);
@@ -71,6 +75,7 @@ const objectFreq: ReadCommand = read("object|freq", INSPECTION, {
 const objectRefcount: ReadCommand = read("object|refcount", INSPECTION, {
   summary: "Returns the reference count of a value",
   since: "2.2.3",
+  cost: basicCost,
   run(context) {
     if (findKeyUntouched(context, 2) === 0) context.reply.nullBulk();
     else context.reply.integer(1);
@@ -81,6 +86,7 @@ const objectHelp: ReadCommand = read("object|help", "generic", {
   summary: "Returns help text for the subcommands",
   since: "6.2.0",
   flags: ["loading", "stale"],
+  cost: basicCost,
   run(context) {
     replyHelp(context, "OBJECT", [
       "ENCODING <key>",

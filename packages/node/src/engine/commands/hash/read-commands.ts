@@ -1,7 +1,7 @@
 /** The commands that read a hash. */
 import { keyAt, read, type SharedFacts } from "../builders.ts";
 import type { ReadCommand, KeyContext } from "../command.ts";
-import { seekCost, costPerElement, drawCost, WALK_NS } from "../costs.ts";
+import { basicCost, seekCost, costPerElement, drawCost, WALK_NS } from "../costs.ts";
 import { openHashToRead, replyValueOf } from "./open-hash.ts";
 import { ValueType } from "@ferrite/storage";
 import { INT64_MAX } from "../arguments/integer.ts";
@@ -70,6 +70,7 @@ export const hlen: ReadCommand = read("hlen", "hash", {
   flags: ["fast"],
   keySpecs: [keyAt(1, "RO")],
   syntax: "key",
+  cost: basicCost,
   run(context) {
     if (openHashToRead(context)) context.reply.integer(context.keyspace.hashes.length);
   },

@@ -8,6 +8,7 @@ import type { Argv } from "../../resp/argv.ts";
 import type { Reply } from "../../resp/reply.ts";
 import { INT64_MAX } from "../arguments/integer.ts";
 import { read, write, type SharedFacts } from "../builders.ts";
+import { basicCost } from "../costs.ts";
 import type { CommandFacts, ReadCommand, WriteCommand } from "../command.ts";
 import type { Estimate } from "../views/budget-view.ts";
 import { DECLARED_BYTE_NS, JsonRequest, JsonWrite, refusalText } from "./request.ts";
@@ -37,6 +38,7 @@ export const JSON_FACTS: Pick<CommandFacts, "complexity" | "since" | "group" | "
 
 export function jsonRead(name: string, { run, ...facts }: Facts<JsonRequest>): ReadCommand {
   return read(name, JSON_FACTS, {
+    cost: basicCost,
     ...facts,
     run: (context) => execute(new JsonRequest(context), run),
   });

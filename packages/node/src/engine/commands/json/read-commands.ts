@@ -5,6 +5,7 @@ import { BYTES_PER_STEP, type Charge } from "../../json/limits.ts";
 import { COMPACT, printReply, type Layout } from "../../json/printer.ts";
 import { isNumber, typeNameOf, type JsonObject } from "../../json/value.ts";
 import { container, keyAt, keyRange, read } from "../builders.ts";
+import { basicCost } from "../costs.ts";
 import type { CommandSpec } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { findKeyToRead } from "../lookup.ts";
@@ -182,6 +183,7 @@ const debugHelp = read("json.debug|help", JSON_FACTS, {
   summary: "Returns help text for the subcommands",
   complexity: "O(1)",
   flags: ["loading", "stale"],
+  cost: basicCost,
   run: (context) =>
     replyHelp(context, "JSON.DEBUG", [
       "MEMORY <key> [<path>]",

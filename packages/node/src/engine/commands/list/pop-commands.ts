@@ -2,7 +2,7 @@
 import { ValueType, type EntryRef, type ListSide } from "@ferrite/storage";
 import { countedKeys, keyAt, keyRange, write, type SharedFacts } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
-import { multiPopCost, popCost, WALK_NS } from "../costs.ts";
+import { basicCost, multiPopCost, popCost, WALK_NS } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { wrongArityText } from "../registry/refusal.ts";
@@ -117,6 +117,7 @@ export const blpop: WriteCommand = write("blpop", BLOCKING_POP, {
   summary:
     "Removes and returns the first element of the first non-empty list, blocking until one is " +
     "available",
+  cost: basicCost,
   ...blockingPop("start"),
 });
 
@@ -124,6 +125,7 @@ export const brpop: WriteCommand = write("brpop", BLOCKING_POP, {
   summary:
     "Removes and returns the last element of the first non-empty list, blocking until one is " +
     "available",
+  cost: basicCost,
   ...blockingPop("end"),
 });
 

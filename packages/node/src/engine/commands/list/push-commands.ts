@@ -1,6 +1,7 @@
 /** The commands that add elements at an end of a list. */
 import { ValueType, type ListSide } from "@ferrite/storage";
 import { keyAt, write, type SharedFacts } from "../builders.ts";
+import { basicCost } from "../costs.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
@@ -36,6 +37,7 @@ export const lpush: WriteCommand = write("lpush", PUSH, {
   summary: "Adds elements at the head of a list",
   since: "1.0.0",
   history: [["2.4.0", "Accepts multiple elements."]],
+  cost: basicCost,
   run: (context) => pushElements(context, "start", true),
 });
 
@@ -43,6 +45,7 @@ export const rpush: WriteCommand = write("rpush", PUSH, {
   summary: "Adds elements at the tail of a list",
   since: "1.0.0",
   history: [["2.4.0", "Accepts multiple elements."]],
+  cost: basicCost,
   run: (context) => pushElements(context, "end", true),
 });
 
@@ -50,6 +53,7 @@ export const lpushx: WriteCommand = write("lpushx", PUSH, {
   summary: "Adds elements at the head of a list only if it exists",
   since: "2.2.0",
   history: [["4.0.0", "Accepts multiple elements."]],
+  cost: basicCost,
   run: (context) => pushElements(context, "start", false),
 });
 
@@ -57,5 +61,6 @@ export const rpushx: WriteCommand = write("rpushx", PUSH, {
   summary: "Adds elements at the tail of a list only if it exists",
   since: "2.2.0",
   history: [["4.0.0", "Accepts multiple elements."]],
+  cost: basicCost,
   run: (context) => pushElements(context, "end", false),
 });

@@ -3,7 +3,7 @@ import { ValueType } from "@ferrite/storage";
 import { INT64_MIN, NOT_NEGATABLE, integerAt } from "../arguments/integer.ts";
 import { keyAt, read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
-import { seekCost } from "../costs.ts";
+import { basicCost, seekCost } from "../costs.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { listRangeCost, listSearchCost } from "./costs.ts";
@@ -15,6 +15,7 @@ export const llen: ReadCommand = read("llen", "list", {
   flags: ["fast"],
   keySpecs: [keyAt(1, "RO")],
   syntax: "key",
+  cost: basicCost,
   run(context) {
     const { keyspace, reply } = context;
     const ref = findOfTypeToRead(context, 1, ValueType.List);

@@ -3,7 +3,7 @@ import { ValueType } from "@ferrite/storage";
 import { scanCollection, COLLECTION_SCAN } from "../collection-scan.ts";
 import { keyAt, read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
-import { costPerElement, drawCost, seekCost, WALK_NS } from "../costs.ts";
+import { basicCost, costPerElement, drawCost, seekCost, WALK_NS } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { drawRanks, randomRank, readRandomCount } from "../random-ranks.ts";
 import { openSetToRead, replyMembers } from "./open-set.ts";
@@ -14,6 +14,7 @@ export const scard: ReadCommand = read("scard", "set", {
   flags: ["fast"],
   keySpecs: [keyAt(1, "RO")],
   syntax: "key",
+  cost: basicCost,
   run(context) {
     const set = openSetToRead(context, 1);
     if (set !== null) context.reply.integer(set.length);

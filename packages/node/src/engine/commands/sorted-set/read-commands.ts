@@ -6,7 +6,7 @@ import { INT64_MAX } from "../arguments/integer.ts";
 import { scanCollection, COLLECTION_SCAN } from "../collection-scan.ts";
 import { keyAt, read, type SharedFacts } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
-import { drawCost, seekCost } from "../costs.ts";
+import { basicCost, drawCost, seekCost } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { drawRanks, randomRank, readRandomCount } from "../random-ranks.ts";
@@ -46,6 +46,7 @@ export const zcard: ReadCommand = read("zcard", "sorted-set", {
   flags: ["fast"],
   keySpecs: [keyAt(1, "RO")],
   syntax: "key",
+  cost: basicCost,
   run(context) {
     const { keyspace, reply } = context;
     const ref = findOfTypeToRead(context, 1, ValueType.SortedSet);

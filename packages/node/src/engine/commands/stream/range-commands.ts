@@ -1,5 +1,6 @@
 /** XLEN, XRANGE and XREVRANGE. */
 import { keyAt, read } from "../builders.ts";
+import { basicCost } from "../costs.ts";
 import type { ReadCommand, KeyContext } from "../command.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { streamRangeCost } from "./costs.ts";
@@ -16,6 +17,7 @@ export const xlen: ReadCommand = read("xlen", "stream", {
   flags: ["fast"],
   keySpecs: [keyAt(1, "RO")],
   syntax: "key",
+  cost: basicCost,
   run(context) {
     const ref = openStreamToRead(context, 1);
     if (ref === OTHER_TYPE) return;

@@ -9,7 +9,7 @@ import type {
   KeyContext,
   WriteContext,
 } from "../command.ts";
-import { costPerArgument, SEEK_NS } from "../costs.ts";
+import { basicCost, costPerArgument, SEEK_NS } from "../costs.ts";
 import { KeyEvent } from "../key-event.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { replyHelp } from "../registry/help.ts";
@@ -205,6 +205,7 @@ const xgroupHelp: ReadCommand = read("xgroup|help", "stream", {
   summary: "Returns help text for the subcommands",
   since: "5.0.0",
   flags: ["loading", "stale"],
+  cost: basicCost,
   run(context) {
     replyHelp(context, "XGROUP", [
       "CREATE <key> <groupname> <id|$> [option]",

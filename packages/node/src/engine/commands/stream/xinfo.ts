@@ -8,6 +8,7 @@ import {
 } from "@ferrite/storage";
 import { parseInteger } from "../arguments/integer.ts";
 import { container, keyAt, read } from "../builders.ts";
+import { basicCost } from "../costs.ts";
 import type { ContainerCommand, KeyContext, ReadCommand } from "../command.ts";
 import { addEffort } from "../effort.ts";
 import { NOT_AN_INTEGER, NO_SUCH_KEY } from "../error-texts.ts";
@@ -306,6 +307,7 @@ const xinfoConsumers: ReadCommand = read("xinfo|consumers", STREAM, {
 const xinfoHelp: ReadCommand = read("xinfo|help", STREAM, {
   summary: "Returns help text for the subcommands",
   flags: ["loading", "stale"],
+  cost: basicCost,
   run(context) {
     replyHelp(context, "XINFO", [
       "CONSUMERS <key> <groupname>",

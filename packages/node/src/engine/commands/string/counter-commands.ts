@@ -8,7 +8,7 @@ import {
 } from "../arguments/integer.ts";
 import { write, type SharedFacts } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
-import { costPerArgument, SEEK_NS } from "../costs.ts";
+import { basicCost, costPerArgument, SEEK_NS } from "../costs.ts";
 import { NOT_A_FLOAT, NOT_AN_INTEGER } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
 import { EXTENDED_ZERO, readExtended } from "./extended-float-text.ts";
@@ -63,18 +63,21 @@ const COUNTER = {
 export const incr: WriteCommand = write("incr", COUNTER, {
   summary: "Increments an integer by one",
   syntax: "key",
+  cost: basicCost,
   run: (context) => increment(context, 1),
 });
 
 export const decr: WriteCommand = write("decr", COUNTER, {
   summary: "Decrements an integer by one",
   syntax: "key",
+  cost: basicCost,
   run: (context) => increment(context, -1),
 });
 
 export const incrby: WriteCommand = write("incrby", COUNTER, {
   summary: "Increments an integer by a given amount",
   syntax: "key increment:integer",
+  cost: basicCost,
   run(context) {
     const { argv } = context;
     const by = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
@@ -86,6 +89,7 @@ export const incrby: WriteCommand = write("incrby", COUNTER, {
 export const decrby: WriteCommand = write("decrby", COUNTER, {
   summary: "Decrements an integer by a given amount",
   syntax: "key decrement:integer",
+  cost: basicCost,
   run(context) {
     const { argv, reply } = context;
     const by = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);

@@ -2,6 +2,7 @@
 import { ValueType } from "@ferrite/storage";
 import { LEVEL_0_2 } from "../../feature-level.ts";
 import { keyAt, read, write } from "../builders.ts";
+import { basicCost } from "../costs.ts";
 import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findKey } from "../lookup.ts";
@@ -71,6 +72,7 @@ export const delifeq: WriteCommand = write("delifeq", FACTS, {
   since: "9.0.0",
   keySpecs: [keyAt(1, "RM", "delete")],
   syntax: "key value",
+  cost: basicCost,
   run: (context) => {
     const ref = findString(context, 1);
     if (ref !== NOT_A_STRING) deleteIf(context, meets(context, ref, "IFEQ", 2));

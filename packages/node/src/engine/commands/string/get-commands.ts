@@ -2,6 +2,7 @@
 import { ValueType } from "@ferrite/storage";
 import { INVALID_EXPIRY } from "../arguments/expire-time.ts";
 import { expirationOption, keyAt, keyRange, read, write } from "../builders.ts";
+import { basicCost } from "../costs.ts";
 import type { ReadCommand, WriteCommand } from "../command.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -15,6 +16,7 @@ const FACTS = { group: "string", since: "1.0.0", flags: ["fast"] } as const;
 export const get: ReadCommand = read("get", FACTS, {
   summary: "Returns the string value of a key",
   syntax: "key",
+  cost: basicCost,
   run(context) {
     const ref = findStringToRead(context, 1);
     if (ref !== NOT_A_STRING) replyValue(context, ref);
@@ -27,6 +29,7 @@ export const mget: ReadCommand = read("mget", FACTS, {
   keySpecs: [keyRange(1, -1, "RO", "access")],
   syntax: "key...",
   tips: ["request_policy:multi_shard"],
+  cost: basicCost,
   /** Keys of other types count as missing: MGET never fails. */
   run(context) {
     const { argv, keyspace, reply } = context;

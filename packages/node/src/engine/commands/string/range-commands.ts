@@ -1,6 +1,7 @@
 /** The commands on the length and the parts of a string. */
 import { parseInteger, parseSmallInteger, integerAt } from "../arguments/integer.ts";
 import { keyAt, read, write } from "../builders.ts";
+import { basicCost } from "../costs.ts";
 import type { ReadCommand, WriteCommand, KeyContext } from "../command.ts";
 import { NOT_AN_INTEGER, STRING_TOO_LONG } from "../error-texts.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -21,6 +22,7 @@ export const strlen: ReadCommand = read("strlen", "string", {
   flags: ["fast"],
   keySpecs: [keyAt(1, "RO")],
   syntax: "key",
+  cost: basicCost,
   run(context) {
     const ref = findStringToRead(context, 1);
     if (ref === NOT_A_STRING) return;
@@ -33,6 +35,7 @@ export const getrange: ReadCommand = read("getrange", "string", {
   complexity: "O(N) where N is the number of bytes returned",
   since: "2.4.0",
   syntax: "key start:integer end:integer",
+  cost: basicCost,
   run: getRange,
 });
 
@@ -44,6 +47,7 @@ export const substr: ReadCommand = read("substr", "string", {
   syntax: "key start:integer end:integer",
   deprecatedSince: "2.0.0",
   replacedBy: "`GETRANGE`",
+  cost: basicCost,
   run: getRange,
 });
 

@@ -2,6 +2,7 @@
 import { LEVEL_0_2 } from "../../feature-level.ts";
 import { INVALID_EXPIRY, type ExpiryForm } from "../arguments/expire-time.ts";
 import { expirationOption, keyAt, write } from "../builders.ts";
+import { basicCost } from "../costs.ts";
 import type { WriteCommand, WriteContext, KeySpec } from "../command.ts";
 import { integerAt } from "../arguments/integer.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
@@ -22,6 +23,7 @@ export const setnx: WriteCommand = write("setnx", "string", {
   flags: ["denyoom", "fast"],
   keySpecs: [keyAt(1, "OW", "insert")],
   syntax: "key value",
+  cost: basicCost,
   run(context) {
     if (findKey(context, 1) !== 0) return context.reply.integer(0);
     storeArgument(context, { key: 1, value: 2 }, 0);
@@ -38,6 +40,7 @@ export const setex: WriteCommand = write("setex", "string", {
   flags: ["denyoom"],
   keySpecs: [keyAt(1, "OW", "update")],
   syntax: "key seconds:integer value",
+  cost: basicCost,
   run: setExpiring("setex", { unit: "seconds", origin: "now" }),
 });
 
@@ -49,6 +52,7 @@ export const psetex: WriteCommand = write("psetex", "string", {
   flags: ["denyoom"],
   keySpecs: [keyAt(1, "OW", "update")],
   syntax: "key milliseconds:integer value",
+  cost: basicCost,
   run: setExpiring("psetex", { unit: "milliseconds", origin: "now" }),
 });
 
@@ -60,6 +64,7 @@ export const mset: WriteCommand = write("mset", "string", {
   keySpecs: [{ ...keyAt(1, "OW", "update"), findKeys: EVERY_OTHER }],
   syntax: "<data: key value>...",
   tips: ["request_policy:multi_shard", "response_policy:all_succeeded"],
+  cost: basicCost,
   run(context) {
     if (context.argv.count % 2 === 0) return context.reply.error(wrongArityText(mset));
     storePairs(context);
@@ -74,6 +79,7 @@ export const msetnx: WriteCommand = write("msetnx", "string", {
   flags: ["denyoom"],
   keySpecs: [{ ...keyAt(1, "OW", "insert"), findKeys: EVERY_OTHER }],
   syntax: "<data: key value>...",
+  cost: basicCost,
   /** Sets no key if any of them exists. */
   run(context) {
     const { argv, reply } = context;
@@ -101,6 +107,7 @@ export const msetex: WriteCommand = write("msetex", "string", {
   ],
   syntax: `numkeys:integer <data: key value>... [condition: NX | XX] ${expirationOption("KEEPTTL")}`,
   tips: ["request_policy:multi_shard", "response_policy:all_succeeded"],
+  cost: basicCost,
   run(context) {
     const { argv, reply } = context;
     const count = integerAt(argv, 1);

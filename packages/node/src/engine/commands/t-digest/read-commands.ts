@@ -1,5 +1,6 @@
 /** The commands that query a t-digest. */
 import { read, type SharedFacts } from "../builders.ts";
+import { basicCost } from "../costs.ts";
 import type { ReadCommand, KeyContext } from "../command.ts";
 import { readNumber, replyCounts } from "../sketch/options.ts";
 import { digestQueryCost } from "./costs.ts";
@@ -75,6 +76,7 @@ const SUMMARY = {
 export const tdigestInfo: ReadCommand = read("tdigest.info", SUMMARY, {
   summary: "Returns information about a t-digest",
   differs: "reads do not merge nodes, because reads never modify data",
+  cost: basicCost,
   run(context) {
     const digest = requireDigest(context);
     if (digest === null) return;
@@ -98,6 +100,7 @@ const NODE_BYTES = 16;
 
 export const tdigestMin: ReadCommand = read("tdigest.min", SUMMARY, {
   summary: "Returns the smallest value of a t-digest",
+  cost: basicCost,
   run(context) {
     const digest = requireDigest(context);
     if (digest !== null) context.reply.double(digest.weight === 0 ? NaN : digest.min);
@@ -106,6 +109,7 @@ export const tdigestMin: ReadCommand = read("tdigest.min", SUMMARY, {
 
 export const tdigestMax: ReadCommand = read("tdigest.max", SUMMARY, {
   summary: "Returns the largest value of a t-digest",
+  cost: basicCost,
   run(context) {
     const digest = requireDigest(context);
     if (digest !== null) context.reply.double(digest.weight === 0 ? NaN : digest.max);

@@ -2,6 +2,7 @@
 import { ValueType } from "@ferrite/storage";
 import type { Argv } from "../../resp/argv.ts";
 import { write } from "../builders.ts";
+import { basicCost } from "../costs.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
@@ -85,6 +86,7 @@ export const tdigestReset: WriteCommand = write("tdigest.reset", T_DIGEST, {
   categories: ["fast"],
   keySpecs: REDUCED_KEY,
   syntax: "key",
+  cost: basicCost,
   run(context) {
     const digest = requireDigestToChange(context);
     if (digest === null) return;

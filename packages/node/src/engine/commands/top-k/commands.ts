@@ -1,6 +1,7 @@
 /** The commands on top-k sketches. */
 import type { Argv } from "../../resp/argv.ts";
 import { read, write } from "../builders.ts";
+import { basicCost } from "../costs.ts";
 import type { ReadCommand, WriteCommand, KeyContext, WriteContext } from "../command.ts";
 import { integerAt } from "../arguments/integer.ts";
 import { KeyEvent } from "../key-event.ts";
@@ -204,6 +205,7 @@ export const topkInfo: ReadCommand = read("topk.info", TOP_K, {
   summary: "Returns information about a top-k list",
   flags: ["fast"],
   syntax: "key",
+  cost: basicCost,
   run(context) {
     const { reply } = context;
     const topK = requireTopK(context);

@@ -6,7 +6,7 @@ import type { Argv } from "../../resp/argv.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { drawRanks, randomRank, REPEATED_DRAWS_MAX } from "../random-ranks.ts";
 import { wrongArityText } from "../registry/refusal.ts";
-import { drawCost } from "../costs.ts";
+import { basicCost, drawCost } from "../costs.ts";
 import type { ByteRange } from "@ferrite/storage";
 
 const DESCRIPTION = {
@@ -18,6 +18,7 @@ const DESCRIPTION = {
 
 export const vcard: ReadCommand = read("vcard", DESCRIPTION, {
   summary: "Returns the number of elements of a vector set",
+  cost: basicCost,
   run(context) {
     const found = openSetToRead(context);
     if (found === "refused") return;
@@ -27,6 +28,7 @@ export const vcard: ReadCommand = read("vcard", DESCRIPTION, {
 
 export const vdim: ReadCommand = read("vdim", DESCRIPTION, {
   summary: "Returns the dimension of the vectors in a vector set",
+  cost: basicCost,
   run(context) {
     const found = openSetToRead(context);
     if (found === "absent") context.reply.error("ERR key does not exist");
@@ -37,6 +39,7 @@ export const vdim: ReadCommand = read("vdim", DESCRIPTION, {
 export const vinfo: ReadCommand = read("vinfo", DESCRIPTION, {
   summary: "Returns information about a vector set",
   differs: "`max-level` is 0: the value itself has no graph",
+  cost: basicCost,
   run(context) {
     const { keyspace, reply } = context;
     const found = openSetToRead(context);
@@ -113,6 +116,7 @@ export const vrange: ReadCommand = read("vrange", "vector-set", {
   complexity: "O(log(N) + M): N elements, of which M are returned",
   since: "8.4.0",
   syntax: "key start end [count:integer]",
+  cost: basicCost,
   run(context) {
     const { argv, reply } = context;
     const range = readRange(argv);

@@ -10,7 +10,7 @@ import type {
   EdgeCommand,
   WriteCommand,
 } from "../../../engine/commands/command.ts";
-import { scriptCost, unpackingCharge } from "../../../engine/commands/costs.ts";
+import { basicCost, scriptCost, unpackingCharge } from "../../../engine/commands/costs.ts";
 import { quotedArgument, subcommandSyntaxText } from "../../../engine/commands/registry/refusal.ts";
 import type { Library, RestorePolicy } from "../../../engine/commands/views/scripts-view.ts";
 import { SCRIPT_FLAGS } from "../../../engine/commands/scripting/script-flags.ts";
@@ -47,6 +47,7 @@ const functionDelete: WriteCommand = write("function|delete", FACTS, {
   flags: ["write", "noscript"],
   syntax: "library-name",
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
+  cost: basicCost,
   run: ({ argv, reply, scripts, slots }) => {
     // Cluster clients send the command to every shard, and the first call deletes it for all of them.
     if (scripts.libraries.delete(argv.latin1(2)) || slots?.isSharded === true) reply.ok();
@@ -61,6 +62,7 @@ const functionFlush: WriteCommand = write("function|flush", FACTS, {
   flags: ["write", "noscript"],
   syntax: "[flush-type: ASYNC | SYNC]",
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
+  cost: basicCost,
   run: ({ argv, reply, scripts }) => {
     if (argv.count > 3) return reply.error(subcommandSyntaxText(argv, "FUNCTION"));
     if (argv.count === 3 && !argv.isWord(2, "ASYNC") && !argv.isWord(2, "SYNC")) {

@@ -7,7 +7,7 @@ import type {
   EdgeCommand,
   WriteCommand,
 } from "../../../engine/commands/command.ts";
-import { scriptCost } from "../../../engine/commands/costs.ts";
+import { basicCost, scriptCost } from "../../../engine/commands/costs.ts";
 import { hashOf } from "../../../engine/commands/scripting/run-script.ts";
 import { helpCommand } from "../../../engine/commands/registry/help.ts";
 
@@ -63,6 +63,7 @@ const scriptFlush: WriteCommand = write("script|flush", FACTS, {
   syntax: "[flush-type: ASYNC | SYNC]@6.2.0",
   history: [["6.2.0", "Added the `ASYNC` and `SYNC` options."]],
   tips: ["request_policy:all_nodes", "response_policy:all_succeeded"],
+  cost: basicCost,
   run: ({ argv, reply, scripts }) => {
     const isPlain = argv.count === 2;
     if (!isPlain && !(argv.count === 3 && (argv.isWord(2, "ASYNC") || argv.isWord(2, "SYNC")))) {
