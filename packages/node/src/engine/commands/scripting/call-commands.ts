@@ -12,13 +12,13 @@ import {
   textOnlyRead,
 } from "./run-script.ts";
 import { write, countedKeys, type SharedFacts } from "../builders.ts";
-import { basicCost, scriptCost } from "../costs.ts";
+import { scriptCost } from "../costs.ts";
 
 /** `argument` is the name of the first argument. The read-only forms have other key flags and the `readonly` flag. */
 function callFacts(
   argument: "script" | "sha1" | "function",
   access: "RW" | "RO",
-): Omit<SharedFacts, "summary" | "since"> {
+): Omit<SharedFacts, "summary" | "since"> & Pick<WriteCommand, "cost"> {
   const reads = access === "RO";
   return {
     group: "scripting",
@@ -51,7 +51,6 @@ export const evalCommand: WriteCommand = write("eval", callFacts("script", "RW")
     "log entry, node-specific and connection-specific commands are rejected, and " +
     "`request-work-limit` aborts a script",
   since: "2.6.0",
-  cost: basicCost,
   run: (context) => runText(context, false),
   asRead: textAsRead,
 });
@@ -59,7 +58,6 @@ export const evalCommand: WriteCommand = write("eval", callFacts("script", "RW")
 export const evalRo: WriteCommand = write("eval_ro", callFacts("script", "RO"), {
   summary: "Runs a read-only Lua script",
   since: "7.0.0",
-  cost: basicCost,
   run: (context) => runText(context, true),
   asRead: textOnlyRead,
 });
@@ -67,7 +65,6 @@ export const evalRo: WriteCommand = write("eval_ro", callFacts("script", "RO"), 
 export const evalsha: WriteCommand = write("evalsha", callFacts("sha1", "RW"), {
   summary: "Runs a cached Lua script by its SHA-1 digest",
   since: "2.6.0",
-  cost: basicCost,
   run: (context) => runHash(context, false),
   asRead: hashAsRead,
 });
@@ -75,7 +72,6 @@ export const evalsha: WriteCommand = write("evalsha", callFacts("sha1", "RW"), {
 export const evalshaRo: WriteCommand = write("evalsha_ro", callFacts("sha1", "RO"), {
   summary: "Runs a cached read-only Lua script by its SHA-1 digest",
   since: "7.0.0",
-  cost: basicCost,
   run: (context) => runHash(context, true),
   asRead: hashOnlyRead,
 });
@@ -85,7 +81,6 @@ export const fcall: WriteCommand = write("fcall", callFacts("function", "RW"), {
   differs:
     "as for `EVAL`; a call that changes a variable or table of its library fails and is undone",
   since: "7.0.0",
-  cost: basicCost,
   run: (context) => runFunction(context, false),
   asRead: functionAsRead,
 });
@@ -93,7 +88,6 @@ export const fcall: WriteCommand = write("fcall", callFacts("function", "RW"), {
 export const fcallRo: WriteCommand = write("fcall_ro", callFacts("function", "RO"), {
   summary: "Calls a read-only function",
   since: "7.0.0",
-  cost: basicCost,
   run: (context) => runFunction(context, true),
   asRead: functionOnlyRead,
 });
