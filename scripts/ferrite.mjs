@@ -1,5 +1,5 @@
 // @ts-check
-// `npm run ferrite -- status`: the command line, also where only an older Node.js is installed.
-import { runFerrite } from "./setup/run-ferrite.mjs";
+// `npm start` and `npm run ferrite`. The TypeScript is imported only after the check, because an older Node.js cannot load it.
+import "./node-check.cjs";
 
-await runFerrite(process.argv.slice(2));
+void import("./setup/run-ferrite.ts");

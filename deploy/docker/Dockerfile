@@ -2,14 +2,14 @@
 #
 #   docker build -f deploy/docker/Dockerfile -t ferrite:0.4.0 .
 #
-# Any base image with npm, Node.js 20 or newer and glibc works: the build replaces an unsuitable Node.js with the tested one.
+# Any base image with npm, Node.js 26 or newer and glibc works. The image gets its Node.js.
 ARG BUILD_IMAGE=docker.io/library/node:26-bookworm-slim
 
 FROM ${BUILD_IMAGE} AS build
 WORKDIR /src
 COPY . .
 RUN npm run --silent ferrite -- --version
-RUN node deploy/docker/make-root.mjs /image
+RUN node deploy/docker/make-root.ts /image
 
 # The image contains only Node.js, its libraries and the program: no shell, package manager or setuid binary.
 FROM scratch

@@ -1,6 +1,5 @@
 /** `pnpm bench [NAME] [OPTIONS]` runs one benchmark, by default `compare`. `pnpm bench --list` names them. */
 import { join } from "node:path";
-import { runInForeground } from "../../scripts/setup/child.mjs";
 
 /** Maps each name to its program, relative to this folder, and its description. */
 const BENCHMARKS: ReadonlyMap<string, readonly [program: string, about: string]> = new Map([
@@ -75,8 +74,5 @@ if (words[0] === "--list") {
   process.exitCode = 2;
 } else {
   const args = [...NODE_OPTIONS, join(import.meta.dirname, benchmark[0]), ...options];
-  process.exitCode = await runInForeground(process.execPath, args, {
-    cwd: process.cwd(),
-    env: process.env,
-  });
+  process.execve?.(process.execPath, [process.execPath, ...args]);
 }

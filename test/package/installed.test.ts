@@ -1,13 +1,13 @@
 /** The package as users install it: outside the repository, with npm or pnpm, from a file or a git URL. */
-import { writeFileSync } from "node:fs";
+import { lstatSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { expectAwsSdk } from "../e2e/harness/aws-sdk.ts";
-import { devWords, freeClusterPorts, LaunchedFerrite } from "../promises/launch.ts";
+import { devWords, freeClusterPorts, LaunchedFerrite, type Ports } from "../promises/launch.ts";
 import { until } from "../e2e/harness/cluster.ts";
 import { RespClient } from "../e2e/harness/resp-client.ts";
 import { repository } from "../repository/planted-tree.ts";
-import { expectEndsWithLauncher } from "./killed-launcher.ts";
+import { expectEndsWithLauncher, processIdOfNode, scriptOf } from "./killed-launcher.ts";
 import { linkDependencies, writeExample } from "./manual-examples.ts";
 import { Outside } from "./outside.ts";
 
@@ -16,7 +16,13 @@ const COMPILER = join(repository, "node_modules/typescript/bin/tsc");
 
 const outside = new Outside();
 /** The installations run concurrently, as they mostly wait. Each has its own folder, and fails only the tests that need it. */
-const installed = { npmFile: later(), pnpmFile: later(), npmGit: later(), pnpmGit: later() };
+const installed = {
+  npmFile: later(),
+  pnpmFile: later(),
+  npmGit: later(),
+  npmGlobal: later(),
+  pnpmGit: later(),
+};
 
 beforeAll(async () => {
   const file = await outside.pack();
@@ -29,6 +35,16 @@ beforeAll(async () => {
   installed.npmFile.begin(() => install("npm-file", ["npm", "install", file]));
   installed.pnpmFile.begin(() => install("pnpm-file", ["pnpm", "add", denied, file]));
   installed.npmGit.begin(() => install("npm-git", ["npm", "install", address]));
+  installed.npmGlobal.begin(async () => {
+    // The second installation replaces the first, as an upgrade does.
+    const prefix = outside.folder("npm-global");
+    for (const source of [file, address]) {
+      const words = ["install", "--global", "--prefix", prefix, source];
+      const { stderr } = await outside.run(prefix, "npm", ...words);
+      expect(stderr).not.toContain("TAR_ENTRY_ERROR");
+    }
+    return prefix;
+  });
   installed.pnpmGit.begin(async () => {
     expect(refused).toContain(allowed);
     return await install("pnpm-git", ["pnpm", "add", denied, `--allow-build=${allowed}`, address]);
@@ -80,6 +96,10 @@ async function expectItWorks(folder: string): Promise<void> {
   await expectAwsSdk(join(folder, "node_modules/.bin/ferrite"));
 }
 
+function startWords({ base, http }: Ports): readonly string[] {
+  return ["start", "--port", `${base}`, "--http-port", `${http[0]}`];
+}
+
 describe("the package", () => {
   test("works when installed by npm from a file", async () => {
     await expectItWorks(await installed.npmFile.folder);
@@ -128,42 +148,31 @@ describe("the package", () => {
     }
   });
 
-  test("downloads a newer Node.js once when it is started on Node.js 20, and runs `ferrite dev` and `ferrite start` on that runtime", async () => {
-    const program = join(await installed.npmFile.folder, "node_modules/.bin/ferrite");
+  test("names the required version when it is started on Node.js 20", async () => {
+    const folder = await installed.npmFile.folder;
     const node = await outside.node("20.20.2");
-    const folder = outside.folder("old-runtime");
-    const words = [`XDG_CACHE_HOME=${folder}/.cache`, node, program, "--version"];
-    const offline = ["npm_config_offline=true", `npm_config_cache=${folder}/empty`];
-    expect(await outside.refusal(folder, "env", ...offline, ...words)).toContain(
-      "without a download",
+    expect(await outside.refusal(folder, node, "node_modules/.bin/ferrite", "start")).toMatch(
+      /^ferrite: this is Node\.js 20\.20\.2; Ferrite needs 26 or newer\.\nInstall it .*\n$/,
     );
-    const first = await outside.run(folder, "env", ...words);
-    expect(first.stderr).toMatch(/20\.20\.2 is too old.*\n.*installing Node\.js \d+/);
-    expect(first.stdout).toMatch(/^\d+\.\d+/);
-    expect(await outside.run(folder, "env", ...offline, ...words)).toEqual({
-      ...first,
-      stderr: "",
-    });
-    const ports = await freeClusterPorts(3);
-    const ferrite = await LaunchedFerrite.start({
-      program,
-      node,
-      folder,
-      words: devWords(ports),
+  });
+
+  test.each([
+    ["SIGTERM", "start", "sh"],
+    ["SIGKILL", "start", "sh"],
+    ["SIGTERM", "dev", "sh"],
+    ["SIGKILL", "dev", "sh"],
+    // Unlike Debian's sh, bash replaces itself with the command.
+    ["SIGKILL", "start", "bash"],
+  ] as const)("stops when %s kills `npx ferrite %s` in %s", async (signal, command, shell) => {
+    const ports = await freeClusterPorts(command === "dev" ? 3 : 1);
+    const npx = ["--prefix", await installed.npmFile.folder, "--script-shell", shell, "--offline"];
+    const launcher = await LaunchedFerrite.start({
+      program: scriptOf("npx"),
+      folder: outside.folder(`${signal}-${command}-${shell}`),
+      words: [...npx, "ferrite", ...(command === "dev" ? devWords(ports) : startWords(ports))],
       httpPorts: ports.http,
     });
-    await ferrite.end("SIGTERM");
-    await expect(RespClient.connect(ports.base)).rejects.toThrow("ECONNREFUSED");
-
-    const settings = ["--port", `${ports.base}`, "--http-port", `${ports.http[0]}`];
-    const single = await LaunchedFerrite.start({
-      program,
-      node,
-      folder,
-      words: ["start", ...settings],
-      httpPorts: ports.http.slice(0, 1),
-    });
-    await expectEndsWithLauncher(single, ports.base);
+    await expectEndsWithLauncher(launcher, signal, ports.clients);
   });
 
   test("runs the manual's TypeScript and JavaScript examples, and its types let the TypeScript examples compile", async () => {
@@ -189,6 +198,26 @@ describe("the package", () => {
 
   test("works when built by npm from a git URL", async () => {
     await expectItWorks(await installed.npmGit.folder);
+  });
+
+  test("works when built by `npm install --global` from a git URL, and runs a node in the process that was started", async () => {
+    const prefix = await installed.npmGlobal.folder;
+    expect(lstatSync(join(prefix, "lib/node_modules/ferrite-server")).isDirectory()).toBe(true);
+    // This fails if a dependency is missing.
+    await outside.run(prefix, "npm", "ls", "--global", "--prefix", prefix, "--all");
+    const program = join(prefix, "bin/ferrite");
+    await expectAwsSdk(program);
+    const ports = await freeClusterPorts(1);
+    const words = startWords(ports);
+    const node = await LaunchedFerrite.start({
+      program,
+      folder: prefix,
+      words,
+      httpPorts: ports.http,
+    });
+    onTestFinished(() => node.end("SIGTERM"));
+    // The watchdog of systemd accepts notifications only for that process.
+    expect(await processIdOfNode(ports.base)).toBe(node.pid);
   });
 
   test("works when built by pnpm from a git URL, with the --allow-build value from pnpm's error message", async () => {

@@ -4,10 +4,8 @@ import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { readManifest } from "../../scripts/package/manifest.mjs";
+import { readManifest } from "../../scripts/package/manifest.ts";
 import { repository } from "../repository/planted-tree.ts";
-
-const PNPM = join(repository, "toolchain/node_modules/pnpm/bin/pnpm.mjs");
 
 /**
  * Variables that `npm test` passes to its children, but that a user's shell would not have. With the log level of `npm run --silent`,
@@ -73,8 +71,8 @@ export class Outside {
 
   /** Builds the `.tgz` from the compiled output, as `npm run package` does. */
   async pack(): Promise<string> {
-    await this.run(repository, process.execPath, "scripts/package/build.mjs");
-    await this.run(repository, process.execPath, PNPM, "pack", "--pack-destination", this.root);
+    await this.run(repository, process.execPath, "scripts/package/build.ts");
+    await this.run(repository, "npm", "pack", "--ignore-scripts", "--pack-destination", this.root);
     const { name, version } = readManifest(repository);
     return join(this.root, `${name}-${version}.tgz`);
   }

@@ -32,8 +32,6 @@ export function devWords({ base }: Ports): readonly string[] {
 export interface LaunchOptions {
   /** The JavaScript file that is `ferrite`. */
   readonly program: string;
-  /** The Node.js binary; by default, that of the test. */
-  readonly node?: string;
   /** The working directory. Output goes to `output.txt` in it. */
   readonly folder: string;
   readonly words: readonly string[];
@@ -62,10 +60,10 @@ export class LaunchedFerrite {
     }
   }
 
-  private constructor({ program, node = process.execPath, folder, words }: LaunchOptions) {
+  private constructor({ program, folder, words }: LaunchOptions) {
     this.#outputFile = join(folder, "output.txt");
     const output = openSync(this.#outputFile, "a", 0o600);
-    this.#child = spawn(node, [program, ...words], {
+    this.#child = spawn(process.execPath, [program, ...words], {
       cwd: folder,
       env: { ...CHILD_ENVIRONMENT, HOME: folder },
       stdio: ["ignore", output, output],
@@ -73,6 +71,10 @@ export class LaunchedFerrite {
     closeSync(output);
     running.add(this.#child);
     this.#child.once("exit", () => running.delete(this.#child));
+  }
+
+  get pid(): number | undefined {
+    return this.#child.pid;
   }
 
   /** Sends the signal and waits for the exit. */

@@ -53,7 +53,7 @@ function makeImage(): string {
   const parent = mkdtempSync(join(tmpdir(), "ferrite-image-"));
   onTestFinished(() => rmSync(parent, { recursive: true, force: true }));
   const image = join(parent, "root");
-  execFileSync(process.execPath, [join(folder, "make-root.mjs"), image]);
+  execFileSync(process.execPath, [join(folder, "make-root.ts"), image]);
   return image;
 }
 

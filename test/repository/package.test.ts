@@ -3,8 +3,8 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
-import { assemble } from "../../scripts/package/assemble.mjs";
-import { checkDependencies } from "../../scripts/package/manifest.mjs";
+import { assemble } from "../../scripts/package/assemble.ts";
+import { checkDependencies } from "../../scripts/package/manifest.ts";
 import { PlantedTree, repository } from "./planted-tree.ts";
 
 const CONSOLE = "packages/node/src/server/http/console";
@@ -84,7 +84,7 @@ describe("The package", () => {
 describe("The package's launcher", () => {
   const program = join(repository, "scripts/package/ferrite.cjs");
 
-  test.each(["0.12.18", "18.20.8"])(
+  test.each(["18.20.8", "25.1.0"])(
     "names the required version when run on Node.js %s",
     (version) => {
       const pretend = `Object.defineProperty(process.versions, "node", { value: "${version}" });`;
@@ -96,7 +96,9 @@ describe("The package's launcher", () => {
   );
 
   test("reports that the package was installed without being compiled", () => {
-    tree.write("scripts/package/ferrite.cjs", readFileSync(program, "utf8"));
+    for (const path of ["scripts/package/ferrite.cjs", "scripts/node-check.cjs"]) {
+      tree.write(path, readFileSync(join(repository, path), "utf8"));
+    }
     const copy = join(tree.root, "scripts/package/ferrite.cjs");
     const { status, stderr } = spawnSync(process.execPath, [copy, "dev"], { encoding: "utf8" });
     expect(stderr).toContain("was never compiled");

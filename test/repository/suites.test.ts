@@ -228,7 +228,7 @@ describe("A test run leaves no server behind", () => {
     process.kill(process.pid, "SIGSTOP");
   });`;
   const SUITE = `require("node:child_process").spawn(process.execPath, ["-e", ${JSON.stringify(SERVER)}], { stdio: "inherit" });`;
-  const RUNNER = `import(${JSON.stringify(join(repository, "scripts/suites/process-group.mjs"))})
+  const RUNNER = `import(${JSON.stringify(join(repository, "scripts/suites/process-group.ts"))})
     .then(({ runInProcessGroup }) => runInProcessGroup(process.execPath, ["-e", ${JSON.stringify(SUITE)}], { cwd: "." }));`;
   const NPM = `require("node:child_process").spawn(process.execPath, ["-e", ${JSON.stringify(RUNNER)}], { stdio: "inherit" });`;
 

@@ -2,6 +2,7 @@
 /** The entry point of `ferrite`. It does the work that must happen before the rest of the program is loaded. */
 import { setFlagsFromString } from "node:v8";
 import { releaseProblem } from "./node-release.ts";
+import { stopWithNpm } from "./npm-parent.ts";
 import {
   reexecWithRuntimeOptions,
   resetYoungGenerationOption,
@@ -10,7 +11,7 @@ import {
 
 const problem = releaseProblem(process.versions.node);
 if (problem !== null) {
-  process.stderr.write(`ferrite: ${problem}. "npm start" installs a suitable version.\n`);
+  process.stderr.write(`ferrite: ${problem}.\n`);
   process.exit(1);
 }
 
@@ -19,6 +20,7 @@ if (isNode) {
   reexecWithRuntimeOptions(process);
   resetYoungGenerationOption(process.execArgv, setFlagsFromString);
 }
+stopWithNpm();
 useCompiledCode(import.meta.dirname, isNode);
 
 await import("./main.ts");

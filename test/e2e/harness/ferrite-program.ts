@@ -1,5 +1,5 @@
-import { root } from "../../../scripts/setup/prepare.mjs";
-import { isProgramNew, makeProgram, programPath } from "../../../scripts/setup/program.mjs";
+import { root } from "../../../scripts/setup/prepare.ts";
+import { isProgramNew, makeProgram, programPath } from "../../../scripts/setup/program.ts";
 
 /** Returns this checkout's program, and rebuilds it first if a source has changed. */
 export async function ferriteProgram(): Promise<string> {

@@ -9,7 +9,7 @@ import {
 } from "../connection/connection-options.ts";
 import { CliError, badArgument } from "../errors.ts";
 import type { ByteSource } from "../rdb/byte-source.ts";
-import { stopSignal } from "../stop-signal.ts";
+import { SIGNAL_ECHO_MS, stopSignal } from "../stop-signal.ts";
 import { SIGNAL_EXIT_CODES, type World, type Finish } from "../world.ts";
 import { checkAppendOnly, copyAppendOnly, findInput, hasCommands } from "./append-only.ts";
 import { checkFile, copyFile } from "./copy-file.ts";
@@ -262,9 +262,11 @@ async function openTarget(world: World, flags: ImportFlags): Promise<DatabaseSes
 /** A stop signal that exits at once on a second signal. */
 function stopSignalWithForcedExit(world: World): AbortSignal {
   const stop = stopSignal(world);
-  stop.addEventListener("abort", () => {
+  const exitOnSignal = (): void => {
     world.process.on("SIGINT", () => world.process.exit(SIGNAL_EXIT_CODES.SIGINT));
     world.process.on("SIGTERM", () => world.process.exit(SIGNAL_EXIT_CODES.SIGTERM));
-  });
+  };
+  // The first signal may arrive twice, from the terminal and forwarded by npm.
+  stop.addEventListener("abort", () => setTimeout(exitOnSignal, SIGNAL_ECHO_MS).unref());
   return stop;
 }

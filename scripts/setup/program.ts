@@ -1,4 +1,3 @@
-// @ts-check
 /**
  * Bundles a checkout's `ferrite` into a few files. Loading its two thousand modules one by one takes three quarters of
  * a start's CPU time. The published package has the same bundle, but without third-party code, which stays an ordinary dependency.
@@ -15,6 +14,7 @@ import {
 } from "node:fs";
 import { createRequire } from "node:module";
 import { basename, join } from "node:path";
+import type { ExternalOption, OutputChunk } from "rolldown";
 
 /** The bundle's folder, relative to the repository root. */
 const FOLDER = "packages/cli/dist/program";
@@ -36,9 +36,8 @@ const UNUSED_BY_FASTIFY = [
 /**
  * Libraries of the gossip thread that get a file each, together with their dependencies. The C library keeps the memory that V8
  * needed to parse a thread's largest file, which was 4 MiB more when these were one file.
- * @type {readonly (readonly [string, RegExp])[]}
  */
-const GOSSIP_PARTS = [
+const GOSSIP_PARTS: readonly (readonly [string, RegExp])[] = [
   ["sha256", /node_modules.@chainsafe.as-sha256/],
   ["chacha", /node_modules.@chainsafe.as-chacha20poly1305/],
   ["noble", /node_modules.@noble/],
@@ -46,24 +45,17 @@ const GOSSIP_PARTS = [
   ["libp2p", /node_modules.libp2p.dist/],
 ];
 
-/**
- * @param {string} root folder of the repository
- * @returns {string} the path of the bundle's entry file
- */
-export function programPath(root) {
+/** @returns the path of the bundle's entry file */
+export function programPath(root: string): string {
   return join(root, FOLDER, ENTRY);
 }
 
-/**
- * Whether the bundle is up to date with the sources.
- * @param {string} root
- * @returns {boolean}
- */
-export function isProgramNew(root) {
+/** Whether the bundle is up to date with the sources. */
+export function isProgramNew(root: string): boolean {
   try {
     return readFileSync(join(root, FOLDER, STAMP), "utf8") === fingerprint(root);
   } catch (error) {
-    if (/** @type {NodeJS.ErrnoException} */ (error).code === "ENOENT") return false;
+    if ((error as NodeJS.ErrnoException).code === "ENOENT") return false;
     throw error;
   }
 }
@@ -71,10 +63,8 @@ export function isProgramNew(root) {
 /**
  * Builds the bundle. Another process may be starting or running the previous one, so entry files are written last and
  * old chunks are kept.
- * @param {string} root
- * @returns {Promise<void>}
  */
-export async function makeProgram(root) {
+export async function makeProgram(root: string): Promise<void> {
   const madeFrom = fingerprint(root);
   const folder = join(root, FOLDER);
   await writeBundle(root, folder, { external: UNUSED_BY_FASTIFY, sourcemap: true });
@@ -83,17 +73,21 @@ export async function makeProgram(root) {
   removeOld(folder);
 }
 
-/**
- * Writes the program, its worker threads and its static assets to `folder`.
- * @param {string} root
- * @param {string} folder
- * @param {object} options
- * @param {import("rolldown").ExternalOption} options.external the imports that are not bundled
- * @param {boolean} options.sourcemap
- * @param {Record<string, string>} [options.entries] further entry points: the source's path by the file's name
- * @returns {Promise<import("rolldown").OutputChunk[]>}
- */
-export async function writeBundle(root, folder, { external, sourcemap, entries }) {
+interface BundleOptions {
+  /** The imports that are not bundled. */
+  readonly external: ExternalOption;
+  readonly sourcemap: boolean;
+  /** Further entry points: the source's path by the file's name. */
+  readonly entries?: Readonly<Record<string, string>>;
+}
+
+/** Writes the program, its worker threads and its static assets to `folder`. */
+export async function writeBundle(
+  root: string,
+  folder: string,
+  { external, sourcemap, entries }: BundleOptions,
+): Promise<OutputChunk[]> {
+  // The bundler is not installed yet when the setup loads this file.
   const { rolldown } = await import("rolldown");
   const workers = filesOfSources(root).filter((path) => path.endsWith("-worker.ts"));
   const bundle = await rolldown({
@@ -132,12 +126,8 @@ export async function writeBundle(root, folder, { external, sourcemap, entries }
   return output.filter((file) => file.type === "chunk");
 }
 
-/**
- * Bundles the console's page with its libraries, whose licences it writes to `licenses.txt`.
- * @param {string} root
- * @param {string} folder
- */
-async function writePage(root, folder) {
+/** Bundles the console's page with its libraries, whose licences it writes to `licenses.txt`. */
+async function writePage(root: string, folder: string): Promise<void> {
   const { build } = await import("rolldown");
   const sources = join(root, PAGE_SOURCES);
   const { output } = await build({
@@ -155,7 +145,7 @@ async function writePage(root, folder) {
   const libraries = new Set(
     moduleIds.flatMap((id) => /^.*node_modules.(?:@[\w-]+.)?[\w-]+/.exec(id) ?? []),
   );
-  const read = (/** @type {string[]} */ ...parts) => readFileSync(join(...parts), "utf8");
+  const read = (...parts: string[]): string => readFileSync(join(...parts), "utf8");
   const licenses = [...libraries].toSorted().map((library) => {
     const { name, version } = JSON.parse(read(library, "package.json"));
     return `${name} ${version}\n\n${read(library, "LICENSE")}`;
@@ -175,11 +165,8 @@ async function writePage(root, folder) {
   }
 }
 
-/**
- * Removes old files. The current build's files are all recent, and a missing compile cache is regenerated.
- * @param {string} folder
- */
-function removeOld(folder) {
+/** Removes old files. The current build's files are all recent, and a missing compile cache is regenerated. */
+function removeOld(folder: string): void {
   for (const name of readdirSync(folder, { recursive: true, encoding: "utf8" })) {
     const path = join(folder, name);
     // A starting program's temporary file may disappear at any moment.
@@ -189,29 +176,18 @@ function removeOld(folder) {
   }
 }
 
-/**
- * @param {{ readonly type: string, readonly isEntry?: boolean }} file
- * @returns {number}
- */
-function rank(file) {
+function rank(file: { readonly type: string; readonly isEntry?: boolean }): number {
   return file.isEntry === true ? 1 : 0;
 }
 
-/**
- * @param {string} path
- * @param {string | Uint8Array} content
- */
-function writeWhole(path, content) {
+function writeWhole(path: string, content: string | Uint8Array): void {
   const unfinished = `${path}.${process.pid}`;
   writeFileSync(unfinished, content);
   renameSync(unfinished, path);
 }
 
-/**
- * @param {string} root
- * @returns {string} a hash that changes whenever a source file changes
- */
-function fingerprint(root) {
+/** @returns a hash that changes whenever a source file changes */
+function fingerprint(root: string): string {
   const hash = createHash("sha256");
   for (const path of [join(root, "pnpm-lock.yaml"), ...filesOfSources(root)]) {
     const { mtimeMs, size } = statSync(path);
@@ -220,11 +196,7 @@ function fingerprint(root) {
   return hash.digest("hex");
 }
 
-/**
- * @param {string} root
- * @returns {readonly string[]}
- */
-function filesOfSources(root) {
+function filesOfSources(root: string): readonly string[] {
   return readdirSync(join(root, "packages"))
     .map((name) => join(root, "packages", name, "src"))
     .flatMap((folder) =>

@@ -1,8 +1,7 @@
-// @ts-check
 /**
- * Puts together all that is in the image: `node make-root.mjs /image`, in a prepared checkout on Linux with glibc.
+ * Puts together all that is in the image: `node make-root.ts /image`, in a checkout on Linux with glibc.
  *
- *     /usr/local/bin/node                the Node.js of the project
+ *     /usr/local/bin/node                the Node.js that runs this script
  *     /usr/local/bin/ferrite             starts the program
  *     /usr/local/lib/ferrite/            the program, in the few files that `npm start` runs, and the console's page
  *     /lib, /lib64, /usr/lib             what Node.js loads, where it looks for it
@@ -20,45 +19,39 @@ import {
 } from "node:fs";
 import { basename, dirname, join } from "node:path";
 
-import { prepare, root } from "../../scripts/setup/prepare.mjs";
-import { PAGE, programPath } from "../../scripts/setup/program.mjs";
+import { prepare, root } from "../../scripts/setup/prepare.ts";
+import { PAGE, programPath } from "../../scripts/setup/program.ts";
 
 const USER = 65_532;
 const PROGRAM = "/usr/local/lib/ferrite";
 
 const [image] = process.argv.slice(2);
 if (image === undefined || existsSync(image)) {
-  throw new RangeError("usage: node make-root.mjs <folder that is to be made>");
+  throw new RangeError("usage: node make-root.ts <folder that is to be made>");
 }
 
-/**
- * @param {string} source
- * @param {string} target path in the image
- * @param {number} [mode]
- */
-function copy(source, target, mode = 0o644) {
+/** @param target path in the image */
+function copy(source: string, target: string, mode = 0o644): void {
   const path = join(image, target);
   mkdirSync(dirname(path), { recursive: true });
   copyFileSync(source, path);
   chmodSync(path, mode);
 }
 
-/**
- * @param {string} target path in the image
- * @param {string} text
- * @param {number} [mode]
- */
-function write(target, text, mode = 0o644) {
+/** @param target path in the image */
+function write(target: string, text: string, mode = 0o644): void {
   const path = join(image, target);
   mkdirSync(dirname(path), { recursive: true });
   writeFileSync(path, text);
   chmodSync(path, mode);
 }
 
-const { node } = await prepare();
-copy(node, "/usr/local/bin/node", 0o755);
+await prepare();
+copy(process.execPath, "/usr/local/bin/node", 0o755);
 // "libm.so.6 => /lib/x86_64-linux-gnu/libm.so.6 (0x...)", and the loader by its path alone.
-const listed = execFileSync("ldd", [node], { encoding: "utf8" }).matchAll(/(\/\S+) \(0x/g);
+const listed = execFileSync("ldd", [process.execPath], { encoding: "utf8" }).matchAll(
+  /(\/\S+) \(0x/g,
+);
 const libraries = Array.from(listed, ([, path = ""]) => path);
 // The image has no cache for the loader, which then searches only its default directories. The C library is in one of them.
 const searched = dirname(libraries.find((path) => basename(path) === "libc.so.6") ?? "/lib/libc");

@@ -1,31 +1,26 @@
-// @ts-check
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
-/**
- * @typedef {object} Manifest
- * @property {string} name
- * @property {string} version
- * @property {Record<string, string>} [dependencies]
- * @property {Record<string, string>} [devDependencies]
- */
+interface Manifest {
+  readonly name: string;
+  readonly version: string;
+  readonly dependencies?: Readonly<Record<string, string>>;
+  readonly devDependencies?: Readonly<Record<string, string>>;
+}
 
-/**
- * @param {string} folder
- * @returns {Manifest}
- */
-export function readManifest(folder) {
+export function readManifest(folder: string): Manifest {
   return JSON.parse(readFileSync(join(folder, "package.json"), "utf8"));
 }
 
 /**
  * Checks that the package depends on exactly what it imports, in the versions that our packages are tested with.
- * @param {string} root
- * @param {Manifest} manifest
- * @param {readonly string[]} imported
- * @returns {readonly string[]} one message per problem
+ * @returns one message per problem
  */
-export function checkDependencies(root, manifest, imported) {
+export function checkDependencies(
+  root: string,
+  manifest: Manifest,
+  imported: readonly string[],
+): readonly string[] {
   const { dependencies: own = {} } = manifest;
   const listed = Object.keys(own);
   const missing = imported.filter((name) => !listed.includes(name));

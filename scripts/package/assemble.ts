@@ -1,4 +1,3 @@
-// @ts-check
 /**
  * Assembles the package in `dist/`. The code is a bundle of our packages. The declarations are the compiler's files that
  * the entry point reaches, in which imports of our packages are rewritten to relative paths:
@@ -9,7 +8,7 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, isAbsolute, join, posix } from "node:path";
 
-import { writeBundle } from "../setup/program.mjs";
+import { writeBundle } from "../setup/program.ts";
 
 const OURS = "@ferrite/";
 /** The embedding API, below `packages/cli/src` and without an extension. */
@@ -22,23 +21,18 @@ const SOURCE_MAP = /^\/\/# sourceMappingURL=.*\n?/gm;
 
 /**
  * Recreates `dist/`.
- * @param {string} root folder of the repository, compiled
- * @returns {Promise<readonly string[]>} the imported third-party packages
+ * @returns the imported third-party packages
  */
-export async function assemble(root) {
+export async function assemble(root: string): Promise<readonly string[]> {
   rmSync(join(root, "dist"), { recursive: true, force: true });
   const specifiers = [...(await bundleCode(root)), ...copyDeclarations(root)];
   const packages = specifiers.filter((name) => !name.startsWith("node:")).map(packageOf);
   return [...new Set(packages)].toSorted();
 }
 
-/**
- * @param {string} root
- * @returns {Promise<readonly string[]>} the external imports
- */
-async function bundleCode(root) {
-  /** @type {string[]} */
-  const specifiers = [];
+/** @returns the external imports */
+async function bundleCode(root: string): Promise<readonly string[]> {
+  const specifiers: string[] = [];
   const chunks = await writeBundle(root, join(root, "dist/cli"), {
     entries: { embedding: join(root, "packages/cli/src", `${API}.ts`) },
     sourcemap: false,
@@ -55,14 +49,10 @@ async function bundleCode(root) {
   return specifiers;
 }
 
-/**
- * @param {string} root
- * @returns {readonly string[]} the external imports
- */
-function copyDeclarations(root) {
+/** @returns the external imports */
+function copyDeclarations(root: string): readonly string[] {
   const found = new Set([`cli/${API}.d.ts`]);
-  /** @type {string[]} */
-  const specifiers = [];
+  const specifiers: string[] = [];
   // Iterating a Set also visits the items that are added meanwhile.
   for (const file of found) {
     const [owner = "", ...path] = file.split("/");
@@ -86,12 +76,9 @@ function copyDeclarations(root) {
 
 /**
  * Resolves an import to a file of the package, or to null if it is external.
- * @param {string} root
- * @param {string} file the importing file
- * @param {string} specifier
- * @returns {string | null}
+ * @param file the importing file
  */
-function resolve(root, file, specifier) {
+function resolve(root: string, file: string, specifier: string): string | null {
   if (specifier.startsWith(".")) {
     const target = posix.join(posix.dirname(file), specifier);
     // Declarations import source names, such as `./settings.ts`.
@@ -104,20 +91,12 @@ function resolve(root, file, specifier) {
   return posix.join(owner, posix.relative("dist", types));
 }
 
-/**
- * @param {string} from
- * @param {string} to
- * @returns {string} the relative import specifier
- */
-function relative(from, to) {
+/** @returns the relative import specifier */
+function relative(from: string, to: string): string {
   const path = posix.relative(posix.dirname(from), to).replace(/\.d\.ts$/, ".js");
   return path.startsWith(".") ? path : `./${path}`;
 }
 
-/**
- * @param {string} specifier
- * @returns {string}
- */
-function packageOf(specifier) {
+function packageOf(specifier: string): string {
   return specifier.split("/", specifier.startsWith("@") ? 2 : 1).join("/");
 }
