@@ -1,6 +1,6 @@
 # The Ferrite container image: docs/operating/running.md#in-a-container. Build it from the root of the repository:
 #
-#   docker build -f deploy/docker/Dockerfile -t ferrite:0.4.0 .
+#   docker build -f deploy/docker/Dockerfile -t ferrite:0.5.0 .
 #
 # Any base image with npm, Node.js 26 or newer and glibc works. The image gets its Node.js.
 ARG BUILD_IMAGE=docker.io/library/node:26-bookworm-slim
@@ -13,7 +13,7 @@ RUN node deploy/docker/make-root.ts /image
 
 # The image contains only Node.js, its libraries and the program: no shell, package manager or setuid binary.
 FROM scratch
-ARG VERSION=0.4.0
+ARG VERSION=0.5.0
 ARG REVISION=
 LABEL org.opencontainers.image.title="Ferrite" \
       org.opencontainers.image.description="Redis-compatible key-value cluster, replicated with Raft" \

@@ -6,7 +6,7 @@
 name: ferrite
 
 x-image: &image
-  image: ${FERRITE_IMAGE:-ferrite:0.4.0}
+  image: ${FERRITE_IMAGE:-ferrite:0.5.0}
   build: { context: ../.., dockerfile: deploy/docker/Dockerfile }
   read_only: true
   cap_drop: [ALL]

@@ -4,7 +4,7 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: ferrite
 images:
-  - { name: ferrite, newName: ferrite, newTag: 0.4.0 }
+  - { name: ferrite, newName: ferrite, newTag: 0.5.0 }
 labels:
   - pairs: { app.kubernetes.io/name: ferrite, app.kubernetes.io/instance: ferrite }
     includeTemplates: true

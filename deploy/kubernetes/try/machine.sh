@@ -73,7 +73,7 @@ images() { ctr --address containerd.sock --namespace k8s.io images "$@"; }
 wait_for containerd images list
 images import "$IMAGE_ARCHIVE" >/dev/null
 imported=$(images list --quiet | grep -m 1 '/ferrite:')
-for tag in 0.4.0 0.4.1; do images tag --force "$imported" "docker.io/library/ferrite:$tag" >/dev/null; done
+for tag in 0.5.0 0.5.1; do images tag --force "$imported" "docker.io/library/ferrite:$tag" >/dev/null; done
 # The container that holds a pod's network: an image of one file.
 mkdir -p pause/root
 cp -L "$(command -v catatonit)" pause/root/pause

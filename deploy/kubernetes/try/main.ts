@@ -61,7 +61,7 @@ async function step(
 
 await prepareSite(["ferrite"]);
 const startMs = performance.now();
-let tag = "0.4.0";
+let tag = "0.5.0";
 await install.apply({ tag, replicas: 3 });
 await serving(3);
 say(`three nodes from nothing: ${((performance.now() - startMs) / 1000).toFixed(1)} s`);
@@ -111,10 +111,10 @@ await step("the certificate is renewed", [], async () => {
   });
 });
 await step("another version of the image", all, async () => {
-  tag = "0.4.1";
+  tag = "0.5.1";
   await install.apply({ tag, replicas: 3 });
   await until("the new image", async () =>
-    (await pods()).every(({ image }) => image.endsWith("0.4.1")),
+    (await pods()).every(({ image }) => image.endsWith("0.5.1")),
   );
   await serving(3);
 });

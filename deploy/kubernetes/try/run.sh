@@ -2,7 +2,7 @@
 # Runs deploy/kubernetes for real on one Linux machine: a Kubernetes of one machine in namespaces of its own, with nothing
 # left behind, and clients that count their errors while pods go, come, grow more and fewer.
 #
-#   deploy/kubernetes/try/run.sh helm ferrite.tar          or kustomize; ferrite.tar: podman save ferrite:0.4.0
+#   deploy/kubernetes/try/run.sh helm ferrite.tar          or kustomize; ferrite.tar: podman save ferrite:0.5.0
 #   deploy/kubernetes/try/run.sh helm ferrite.tar five     only the steps whose names have that word
 #   deploy/kubernetes/try/run.sh shards ferrite.tar        with Helm: adds a shard, upgrades both and removes one
 #

@@ -69,9 +69,9 @@ await load.step("add a shard", async () => {
 });
 console.log(await ferrite("ferrite-0", "shard", "list"));
 await load.step("upgrade both shards", async () => {
-  await helm("image.tag=0.4.1");
+  await helm("image.tag=0.5.1");
   await rolledOut(SETS);
-  const old = (await pods()).filter(({ image }) => !image.endsWith("0.4.1"));
+  const old = (await pods()).filter(({ image }) => !image.endsWith("0.5.1"));
   load.problems.push(...old.map(({ name }) => `${name} was not upgraded`));
 });
 await load.step("remove a shard", async () => {

@@ -271,7 +271,7 @@ POLICY`]: NO_VAULT,
   "docs/reference/http-api.md": { has: CLUSTER },
   "docs/getting-started/installing.md": {
     scenes: {
-      "npm install ./ferrite-server-0.4.0.tgz": NO_REGISTRY,
+      "npm install ./ferrite-server-0.5.0.tgz": NO_REGISTRY,
       "npx ferrite dev": {
         // Create the link that an installation leaves for npx.
         before: `mkdir -p node_modules/.bin && ln -s "$(command -v ferrite)" node_modules/.bin`,
@@ -372,7 +372,7 @@ done`]: { notRun: NO_KUBERNETES },
     has: CLUSTER,
     scenes: {
       "systemctl stop ferrite": NO_SYSTEMD,
-      "npm install --global ./ferrite-server-0.4.0.tgz": NO_REGISTRY,
+      "npm install --global ./ferrite-server-0.5.0.tgz": NO_REGISTRY,
       "systemctl start ferrite": NO_SYSTEMD,
     },
   },
