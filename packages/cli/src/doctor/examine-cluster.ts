@@ -53,8 +53,7 @@ export interface ExaminedGroup {
 
 /** The `ferrite` commands that connect to a cluster. The others work on local files. */
 const ASKS_CLUSTER = /^ferrite (?:status|member|shard|user|doctor --security)\b/;
-/** Nodes of 0.3.0 add an address, which may be on their loopback interface. */
-const REDIS_CLI = /^redis-cli(?: -h \S+)?(?: -p \d+)?/;
+const REDIS_CLI = /^redis-cli/;
 /** One command changes these settings on all nodes. */
 const CLUSTER_WIDE = / config set (?:maxdisk|default-read-consistency|acl-new-commands) /;
 /** These commands create files for a node wherever the CA is. */

@@ -75,7 +75,7 @@ it("a suggested redis-cli command gets the host and port of each affected node",
   const to = (host: number, words: string): string =>
     `redis-cli -h 10.0.0.${host} -p 6379 ${words}`;
   expect(suggested("redis-cli ferrite.state check")).toBe(to(1, "ferrite.state check"));
-  expect(suggested("redis-cli -h box -p 1 info", { node: "b" })).toBe(to(2, "info"));
+  expect(suggested("redis-cli info", { node: "b" })).toBe(to(2, "info"));
   expect(suggested("redis-cli info", { on: ["a", "b"] })).toBe(
     `${to(1, "info")} && ${to(2, "info")}`,
   );

@@ -293,12 +293,7 @@ export class ImportChannel {
 
   async #begin(shard: Requester): Promise<void> {
     const [reply] = await shard.ask([["FERRITE.IMPORT", "BEGIN", this.#id]]);
-    if (!(reply instanceof RespError)) return;
-    if (!/unknown command/i.test(reply.text)) throw refused(reply);
-    throw new CliError(
-      "refused",
-      `${shard.where} cannot replay writes: upgrade the cluster to 0.4.0`,
-    );
+    if (reply instanceof RespError) throw refused(reply);
   }
 }
 

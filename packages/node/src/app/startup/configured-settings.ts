@@ -13,7 +13,7 @@ import {
 } from "../../engine/commands/agreed-settings.ts";
 import type { AgreedChange } from "../../cluster/replica/metadata/replicated-settings.ts";
 import { isIncomplete } from "../../cluster/shards/shards-view.ts";
-import { LEVEL_0_4, RELEASED_LEVEL } from "../../engine/feature-level.ts";
+import { RELEASED_LEVEL } from "../../engine/feature-level.ts";
 import type { NodeConfig } from "../../config/node-config.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import type { AppliedConfig } from "./identity/applied-config-file.ts";
@@ -92,7 +92,7 @@ export async function applyEdits(
     isNewEdit,
   );
   const applied = { settings, users: await users.apply(isNewEdit) };
-  if (isComplete && (await isNew) === true && parts.replica.members.featureLevel() >= LEVEL_0_4) {
+  if (isComplete && (await isNew) === true) {
     const hash = await passwords.hash(digest());
     if (await commit(parts, () => parts.change([["appliedEdit", hash]]))) edit = hash;
   }

@@ -24,7 +24,6 @@ import { isPubSubMessage } from "./peers/pubsub-relay.ts";
 import { LOADING } from "../../engine/commands/error-texts.ts";
 import type { PeerPayload, TransportEvents } from "./transport.ts";
 import { ANY_READER, type BlockedRequest, type Reader, type WritePath } from "./write-path.ts";
-import { versionMarkEnd } from "../../engine/state-machine/command-record.ts";
 import { ReplicaComponents, type ReplicaPorts } from "./components.ts";
 import { Ticks } from "./rounds/ticks.ts";
 import { NODE_AUTHOR, type Author } from "./context/context.ts";
@@ -90,7 +89,7 @@ export class Replica extends ReplicaComponents implements WritePath, TransportEv
   submitBlocking(
     ...[{ buffer, start, end }, client, from]: Parameters<WritePath["submitBlocking"]>
   ): ReturnType<WritePath["submitBlocking"]> {
-    if (buffer[versionMarkEnd(buffer, start)] !== COMMAND_START) return NOT_A_COMMAND;
+    if (buffer[start] !== COMMAND_START) return NOT_A_COMMAND;
     return this.blockedWrites.submit(buffer.subarray(start, end), client, from);
   }
 

@@ -7,7 +7,7 @@ import type { UsersProposal } from "../../engine/state-machine/internal-writes.t
 import { isIncomplete, type CallOutcome, type SharedCommand } from "./shards-view.ts";
 import type { ShardActor } from "../../engine/shards/shard-state.ts";
 import type { AgreedChange } from "../replica/metadata/replicated-settings.ts";
-import { LEVEL_0_4 } from "../../engine/feature-level.ts";
+import { RELEASED_LEVEL } from "../../engine/feature-level.ts";
 import { encodeRequest } from "../../engine/resp/multibulk.ts";
 import {
   haveSameMembers,
@@ -67,8 +67,8 @@ export class FirstShard extends ShardComponent {
     if (map === undefined || !haveSameMembers(map.shards[0], first)) {
       return errorOf(yield* node.propose({ kind: "first", first }));
     }
-    const level = Math.min(node.replica.members.featureLevel(), sharedLevel(map));
-    if (map.sharedSettings === undefined && level >= LEVEL_0_4) {
+    // A map that release 0.3.0 or an earlier one has stored is converted once every shard has reported its new level.
+    if (map.sharedSettings === undefined && sharedLevel(map) >= RELEASED_LEVEL) {
       const keepsServe = node.options.choosesServe === true;
       return errorOf(yield* node.propose({ kind: "upgrade", keepsServe }));
     }
@@ -106,7 +106,7 @@ export class FirstShard extends ShardComponent {
     const node = this.node;
     const { group } = body;
     if (node.awaitsRaise) return "CLUSTERDOWN the first shard is not ready";
-    if (group.status === undefined) return outdatedShard(group.id);
+    if ((group.status?.level ?? 0) < RELEASED_LEVEL) return outdatedShard(group.id);
     const map = node.linkedRecord?.map;
     const invitation = `run FERRITE.SHARD ADD ${group.id} ${from.name} there`;
     if (map === undefined) return `ERR the cluster in first-shard is not sharded; ${invitation}`;
@@ -128,9 +128,6 @@ export class FirstShard extends ShardComponent {
     }
     if (!isAdmitted && !map.removed.includes(group.clusterId)) {
       return `ERR the first shard has not invited this node; ${invitation}`;
-    }
-    if (map.sharedSettings !== undefined && group.status.level < LEVEL_0_4) {
-      return "ERR the other shards run a later release than this group; upgrade all its members";
     }
     const report = this.#withoutEarlyClaims(group);
     const changed = withGroup(map, report, isInvited);

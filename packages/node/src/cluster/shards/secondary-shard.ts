@@ -182,13 +182,10 @@ export class SecondaryShard extends ShardComponent {
       return reason;
     }
     const reply = outcome.body as SyncReply;
-    // A first shard of release 0.2.0 records no level. A later one does so by its second reply.
-    const listed = (reply.parts.map ?? record?.map)?.shards.find(
-      ({ clusterId }) => clusterId === request.group.clusterId,
-    );
-    if (listed !== undefined && listed.level === undefined) return outdatedShard(FIRST_SHARD);
+    // Releases before 0.4.0 do not send this field.
+    if (reply.isMinority === undefined) return outdatedShard(FIRST_SHARD);
     this.#reasons.clear();
-    this.#isFirstInMinority = reply.isMinority === true;
+    this.#isFirstInMinority = reply.isMinority;
     const error = yield* this.#copy(request, record, reply);
     this.#hasAsked ||= error === null;
     const excludedIndex = record?.excludedIndex;

@@ -195,12 +195,7 @@ export class ShardService implements ShardsView, SharedUsers {
     actor: ShardActor,
     done: (errorText: string | null) => void,
   ): void {
-    // Members of release 0.3.0 know the rule only by its former name.
-    const stored = changes.map(([field, text]): AgreedChange => [
-      field,
-      field === "isolatedShards" && text === "majority" ? "refuse" : text,
-    ]);
-    this.#node.run(this.#changeShared({ kind: "settings", actor, changes: stored }), (outcome) =>
+    this.#node.run(this.#changeShared({ kind: "settings", actor, changes }), (outcome) =>
       done(errorOf(outcome)),
     );
   }

@@ -15,8 +15,6 @@ import type { ShardChange, ShardMember } from "../../engine/shards/slot-map.ts";
 export interface SharedCommand {
   readonly name: string;
   readonly arguments: readonly Uint8Array[];
-  /** Unused, but a member of release 0.3.0 refuses a request without it. 700 makes that member log no version mark. */
-  readonly redisVersion: 700;
 }
 
 /** `text` is the reply, or null for OK. */

@@ -3,7 +3,7 @@
  * command, script or transaction. Earlier releases imitated 7.0. This file lists the differences from today's behaviour
  * that decide what such a record stores, including the values that a script can read and then store.
  */
-import { LEVEL_0_2, LEVEL_0_4 } from "../feature-level.ts";
+import { LEVEL_0_4 } from "../feature-level.ts";
 
 export interface OlderRedis {
   /** The version that scripts see. */
@@ -66,11 +66,4 @@ const MARKED: ReadonlyMap<number, OlderRedis> = new Map(
 /** The rules for a record with this mark, or undefined if today's rules apply. */
 export function olderRedisOf(featureLevel: number, mark: number): OlderRedis | undefined {
   return featureLevel >= LEVEL_0_4 ? undefined : (MARKED.get(mark) ?? UNMARKED_REDIS);
-}
-
-/** The mark for a new record. During a rolling upgrade, it names the newest version that release 0.3.0 knows. */
-export function versionMarkFor(featureLevel: number, commandGroup: string): number {
-  if (featureLevel >= LEVEL_0_4 || featureLevel < LEVEL_0_2) return NO_VERSION_MARK;
-  const isAffected = ["stream", "scripting", "transactions"].includes(commandGroup);
-  return isAffected ? NEWEST_MARK : NO_VERSION_MARK;
 }

@@ -63,11 +63,6 @@ export function databaseMarkEnd(buffer: Uint8Array, start: number): number {
 const VERSION_MARK = 5;
 const VERSION_MARK_BYTES = 3;
 
-export function withVersionMark(version: number, record: Buffer): Buffer {
-  if (version === NO_VERSION_MARK) return record;
-  return Buffer.concat([Buffer.of(VERSION_MARK, version & 0xff, version >>> 8), record]);
-}
-
 export function versionMarkAt(buffer: Buffer, start: number, end: number): number {
   const isMarked = buffer[start] === VERSION_MARK && end - start > VERSION_MARK_BYTES;
   return isMarked ? buffer.readUInt16LE(start + 1) : NO_VERSION_MARK;
@@ -124,8 +119,8 @@ export function isWithoutMemory(buffer: Uint8Array, start: number): boolean {
 }
 
 /**
- * Marks a command that may publish. It gives the subscriber counts on the client's node for arguments that name a channel. Clients cannot
- * send marks.
+ * Below feature level 12, this marks a command that may publish. It gives the subscriber counts on the client's node for arguments
+ * that name a channel.
  *
  *    0  u8   3           4  per channel: u32 argument index, u32 PUBLISH receivers, u32 SPUBLISH receivers
  *    1  u8   zero
@@ -136,24 +131,6 @@ export function isWithoutMemory(buffer: Uint8Array, start: number): boolean {
 const AUDIENCE_MARK = 3;
 export const AUDIENCE_HEADER_BYTES = 4;
 export const SUBSCRIBED_CHANNEL_BYTES = 12;
-
-export interface SubscribedChannel {
-  readonly argument: number;
-  readonly receivers: number;
-  readonly shardReceivers: number;
-}
-
-export function withAudience(channels: readonly SubscribedChannel[], command: Buffer): Buffer {
-  const header = Buffer.alloc(AUDIENCE_HEADER_BYTES + channels.length * SUBSCRIBED_CHANNEL_BYTES);
-  header[0] = AUDIENCE_MARK;
-  let at = header.writeUInt16LE(channels.length, 2);
-  for (const { argument, receivers, shardReceivers } of channels) {
-    at = header.writeUInt32LE(argument, at);
-    at = header.writeUInt32LE(receivers, at);
-    at = header.writeUInt32LE(shardReceivers, at);
-  }
-  return Buffer.concat([header, command]);
-}
 
 /** The offset after the audience mark, or `start` if there is no complete mark. */
 export function audienceEnd(buffer: Buffer, start: number, end: number): number {

@@ -4,7 +4,7 @@
  *    0  u8   1                                         16  f64  count of key changes up to which the watched keys
  *    1  u8   database in which it begins                        were unchanged (change-stamps.ts)
  *            (bit 7: the node was out of memory)
- *    2  u16  version mark (replay/older-redis.ts)
+ *    2  u16  version mark, below feature level 12 (replay/older-redis.ts)
  *    4  u32  number of commands                        24  u32  bytes of the commands
  *    8  f64  revision of the users under which         28  u32  number of watched keys
  *            all commands were allowed
@@ -42,10 +42,6 @@ export function writeTransactionHeader(buffer: Buffer, facts: TransactionFacts):
   buffer.writeDoubleLE(facts.changes, 16);
   buffer.writeUInt32LE(facts.commandBytes, COMMAND_BYTES_AT);
   buffer.writeUInt32LE(facts.watchedKeys, 28);
-}
-
-export function stampVersionMark(record: Buffer, version: number): void {
-  record.writeUInt16LE(version, 2);
 }
 
 /** Its scripts may then delete, but not store. */

@@ -6,8 +6,7 @@
  *   origin:   2 u8 | 0xffffffff | 0 u32 | for PUBLISH and for SPUBLISH: count f64, age f64 | node ID
  *
  * `incarnation` increases with every start of the sender. The receiver must apply the log up to `after` before
- * delivering. The origin says what the sender published before this batch (gap-watch.ts). Earlier releases take it for a
- * truncated message, and send none.
+ * delivering. The origin says what the sender published before this batch (gap-watch.ts).
  */
 import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
 

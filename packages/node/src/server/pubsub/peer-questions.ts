@@ -84,7 +84,7 @@ type Handler = (body: unknown, isOfOwnShard: boolean) => unknown;
 
 /**
  * Requests to all other nodes of the cluster, in this shard and the others. A request is `2 | 255 | [name, body]` and its reply is a body,
- * both as JSON. Within a shard it travels as a subscription query, to which earlier releases reply with no bytes.
+ * both as JSON. Within a shard it travels as a subscription query.
  */
 export class NodeRequests {
   /** Called when the link to a member of this shard breaks. */
@@ -135,7 +135,7 @@ export class NodeRequests {
   }
 }
 
-/** Returns undefined for anything but JSON, such as the empty reply of an earlier release. */
+/** Returns undefined for anything but JSON, such as the empty reply to an unknown request. */
 function parsed(bytes: Buffer): unknown {
   try {
     return JSON.parse(bytes.toString());

@@ -151,7 +151,7 @@ export interface ReplicatedCountsPorts {
 
 export class ReplicatedCounts {
   readonly #ports: ReplicatedCountsPorts;
-  /** By shard ID, with null for this node's own. Empty until the feature level has the table. */
+  /** By shard ID, with null for this node's own. Empty until the cluster accepts writes. */
   readonly #feeds = new Map<number | null, CountFeed>();
   /** On the leader, for how many polls a node of another shard has shown no subscribers. */
   #missedPolls = new Map<string, number>();
@@ -164,7 +164,7 @@ export class ReplicatedCounts {
     ports.requests.serve(POLL, () => !ports.subscriptions.isEmpty);
   }
 
-  /** Whether the subscriber counts are replicated, which depends on the feature level. */
+  /** Whether the subscriber counts are replicated, which begins when the cluster accepts writes. */
   get isOn(): boolean {
     return this.#ports.post.subscribers() !== null;
   }

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { encodeWords } from "../../../../../test/compat/requests.ts";
 import { RenamedWrites } from "../../../src/cluster/replica/writes/renamed-writes.ts";
 import type { WritePath } from "../../../src/cluster/replica/write-path.ts";
-import { withAudience, withoutMemory } from "../../../src/engine/state-machine/command-record.ts";
+import { renamesMark, withoutMemory } from "../../../src/engine/state-machine/command-record.ts";
 
 it("A renamed write command is logged under its original name, and keeps the metadata that precedes it in the log record", () => {
   const submitted: Buffer[] = [];
@@ -13,10 +13,9 @@ it("A renamed write command is logged under its original name, and keeps the met
     },
   } as unknown as WritePath;
   const writes = new RenamedWrites(path, new Map([["run", "eval"]]));
-  const heard = [{ argument: 3, receivers: 2, shardReceivers: 0 }];
   const marked = (name: string): Buffer[] => {
     const command = encodeWords([name, "return 1", "1", "news"]);
-    const reported = withAudience(heard, command);
+    const reported = Buffer.concat([renamesMark("eval run"), command]);
     return [withoutMemory(command), reported, withoutMemory(reported)];
   };
   for (const record of [...marked("run"), ...marked("get")]) {

@@ -1,9 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { Audience } from "../../../src/engine/state-machine/apply-context.ts";
-import {
-  readCommandRecord,
-  withAudience,
-} from "../../../src/engine/state-machine/command-record.ts";
+import { readCommandRecord } from "../../../src/engine/state-machine/command-record.ts";
 import { Argv } from "../../../src/engine/resp/argv.ts";
 import { fc, test } from "../../cluster/replica/fast-check.ts";
 
@@ -66,9 +63,10 @@ describe("reading a command out of a batch", () => {
   });
 });
 
-describe("the Pub/Sub subscriber counts that are logged with a command", () => {
+describe("the Pub/Sub subscriber counts that releases before 0.4.0 logged with a command", () => {
   const command = encode(["EVAL", "x", "1", "news"].map((word) => Buffer.from(word)));
-  const record = withAudience([{ argument: 3, receivers: 2, shardReceivers: 1 }], command);
+  // One channel: argument 3 has two subscribers and one shard subscriber.
+  const record = Buffer.concat([Buffer.from("03000100030000000200000001000000", "hex"), command]);
 
   it("are stored before the command, and are read back for each channel", () => {
     const argv = new Argv();

@@ -4,8 +4,8 @@
  */
 import { expect, it } from "vitest";
 import { encodeWords } from "../../../../../test/compat/requests.ts";
-import { LEVEL_0_1, LEVEL_0_3, LEVEL_0_4 } from "../../../src/engine/feature-level.ts";
-import { olderRedisOf, versionMarkFor } from "../../../src/engine/replay/older-redis.ts";
+import { LEVEL_0_3, LEVEL_0_4 } from "../../../src/engine/feature-level.ts";
+import { olderRedisOf } from "../../../src/engine/replay/older-redis.ts";
 import { Evaluator } from "../commands/evaluator.ts";
 
 function nodeAt(featureLevel: number): Evaluator {
@@ -74,13 +74,9 @@ it.each([
   },
 );
 
-it("marks a script's log record, but not a string command's, with the Redis version to emulate at the feature level of release 0.3, and not at that of 0.1 or 0.4", () => {
-  const mark = versionMarkFor(LEVEL_0_3, "scripting");
-  expect(olderRedisOf(LEVEL_0_3, mark)).toMatchObject({ version: "8.6.0", hasLongDoubles: false });
-  expect(olderRedisOf(LEVEL_0_4, mark)).toBeUndefined();
-  expect(versionMarkFor(LEVEL_0_3, "string")).toBe(0);
-  expect(versionMarkFor(LEVEL_0_1, "scripting")).toBe(0);
-  expect(versionMarkFor(LEVEL_0_4, "scripting")).toBe(0);
+it("follows the Redis version in a record's mark only below the feature level of release 0.4", () => {
+  expect(olderRedisOf(LEVEL_0_3, 806)).toMatchObject({ version: "8.6.0", hasLongDoubles: false });
+  expect(olderRedisOf(LEVEL_0_4, 806)).toBeUndefined();
 });
 
 it("reloads a function library when the feature level rises, as a restarted node does", () => {

@@ -88,7 +88,6 @@ export function keyBatches<Key extends NamedKey>(
   spill: SpillParameters | null,
 ): { readonly batch: Buffer; readonly named: readonly Key[] }[] {
   const builder = spill === null ? evictions : spills;
-  // Members below feature level 12 cannot read parts, but no page moves before that level.
   const hasParts = keys.some(({ part }) => part !== undefined);
   const first = spill && spillRecord({ ...spill, hasParts });
   const databases = keys.length === 0 ? [0] : [...new Set(keys.map(({ database }) => database))];

@@ -8,7 +8,6 @@ import type { Index } from "@ferrite/raft";
 import { DATABASES, type ColdPlace } from "@ferrite/storage";
 import { withDatabase } from "../../../engine/commands/arguments/database.ts";
 import type { ColdLoad } from "../../../engine/commands/views/cold-keys.ts";
-import { LEVEL_0_4 } from "../../../engine/feature-level.ts";
 import { keyBatches, type Candidate } from "./candidates.ts";
 import { ReadCounts, type PopularValue } from "./read-counts.ts";
 import type { EvictionContext } from "./spiller.ts";
@@ -82,7 +81,7 @@ export class Promoter extends ReplicaPart<EvictionContext> {
     const { keyspace, members, settings } = replica.machine;
     counts.nowMs = replica.monotonicMs();
     // `debug-spill-bytes` is meant to keep every value on disk.
-    const isOn = members.level >= LEVEL_0_4 && settings.current.debugSpillBytes === 0;
+    const isOn = !members.awaitsRaise && settings.current.debugSpillBytes === 0;
     keyspace.cold.returns.counter = isOn && replica.tiering !== undefined ? counts : null;
     if (counts.found.length === 0) return;
     const report = writeReport(counts.found.splice(0));

@@ -18,7 +18,6 @@ import {
 
 /** The interval at which the leader polls the driver. */
 const LOOK_MS = 50;
-import { LEVEL_0_4 } from "../../../engine/feature-level.ts";
 import { ReplicaPart } from "../context/context.ts";
 import { FERRITE_VERSION } from "../../../engine/commands/ferrite-version.ts";
 
@@ -76,7 +75,7 @@ export class MembershipLeader extends ReplicaPart {
       }
       case "raise": {
         const { newSecret } = this.replica.ports;
-        const nameKey = step.level >= LEVEL_0_4 && newSecret !== undefined ? [newSecret()] : [];
+        const nameKey = newSecret === undefined ? [] : [newSecret()];
         const words = [String(step.level), FERRITE_VERSION, ...nameKey];
         this.#await(this.#append(BatchKind.Raise, InternalWrite.RaiseLevel, words));
         return;

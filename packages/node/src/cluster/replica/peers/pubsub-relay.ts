@@ -1,6 +1,5 @@
 /** Carries Pub/Sub messages and subscription queries between nodes. They bypass the Raft log, which holds only the subscriber counts. */
 import type { Index, NodeId } from "@ferrite/raft";
-import { LEVEL_0_4 } from "../../../engine/feature-level.ts";
 import {
   encodeInternalWrite,
   InternalWrite,
@@ -53,10 +52,10 @@ export class PubSubRelay extends ReplicaPart<RelayContext> {
     return this.replica.leads();
   }
 
-  /** Null while the feature level is too low for it. Installing a snapshot replaces the table. */
+  /** Null until the cluster accepts writes. Installing a snapshot replaces the table. */
   subscribers(): SubscriberTable | null {
     const { members, scripts } = this.replica.machine;
-    return members.level < LEVEL_0_4 ? null : scripts.subscribers;
+    return members.awaitsRaise ? null : scripts.subscribers;
   }
 
   /** Commits a write of the subscriber table. `done` gets its result, possibly synchronously. */

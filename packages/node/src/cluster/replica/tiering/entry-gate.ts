@@ -94,8 +94,7 @@ export class EntryGate {
     const load = this.#load;
     if (load?.isDone === false) return false;
     if (load?.error) {
-      if (load.error instanceof SegmentUnavailable)
-        this.#judge(entry, machine, load.error, safeMode);
+      if (load.error instanceof SegmentUnavailable) this.#judge(entry, load.error, safeMode);
       load.release();
       this.#load = null;
       this.#retryAtMs = this.#tier.monotonicMs() + RETRY_MS;
@@ -135,16 +134,9 @@ export class EntryGate {
   }
 
   /** Returns if the entry is to be tried again, which may be without the command that needs the value. */
-  #judge(
-    entry: Entry,
-    machine: StateMachine,
-    error: SegmentUnavailable,
-    safeMode: SafeMode | undefined,
-  ): void {
+  #judge(entry: Entry, error: SegmentUnavailable, safeMode: SafeMode | undefined): void {
     if (error.failure === "dropped") this.#stop(entry, error, "behind");
-    // Release 0.3.0 would agree to skip a key of a `Spill` entry, but would not skip it.
-    const maySkip = !isSpill(entry.data) || machine.members.level >= LEVEL_0_4;
-    if (error.failure !== "missing" || !maySkip) return;
+    if (error.failure !== "missing") return;
     const { places, records } = this.#needed!;
     // The read may have been shared with another load, which has its own object for the place.
     const command = records[places.map(keyOf).indexOf(keyOf(error.place!))];

@@ -35,8 +35,6 @@ const VERSION_LENGTH_MAX = 100;
 /** An upper bound for all future releases. */
 const FEATURE_LEVEL_SAID_MAX = 0xffff;
 const MAGIC = 0x52524546;
-/** Release 0.3.0 sends certain frames only to peers that announce these. */
-const FLAGS_OF_0_3 = { lendsSnapshots: true, relaysMessages: true, comparesClocks: true };
 
 /** Null means that the node has no such port. */
 export interface SentinelPorts {
@@ -154,7 +152,7 @@ export function claimsMembership(hello: Hello): boolean {
  * @throws PeerError notEncodable when it is larger than a handshake frame may be.
  */
 export function writeHello(writer: FrameWriter, hello: Hello, senderTimeMs: number): void {
-  const json = Buffer.from(JSON.stringify({ ...hello, ...FLAGS_OF_0_3 }), "utf8");
+  const json = Buffer.from(JSON.stringify(hello), "utf8");
   const bodyBytes = 8 + json.length;
   if (HEADER_BYTES + bodyBytes > HANDSHAKE_FRAME_BYTES_MAX) {
     throw new PeerError("notEncodable", `A hello of ${bodyBytes} bytes is too large.`);

@@ -95,8 +95,6 @@ function runSync(context: LaterContext, position: SyncRequest["position"]): void
   const { client, server, reply } = context;
   if (client.isReplica) return;
   const handshake = { ...handshakeOf(client) };
-  if (handshake.wantsStream && server.replica.membership.featureLevel() < LEVEL_0_4)
-    return reply.error("ERR replicas can connect once all members run release 0.4.0");
   const waiting = context.defer(() => undefined);
   const { user: name } = client;
   return server.replica.source.sync({

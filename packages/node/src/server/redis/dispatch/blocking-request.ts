@@ -10,12 +10,9 @@ import type {
 import type { BlockedClient, BlockedRequest } from "../../../cluster/replica/write-path.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
 import { SilentReply, type Reply } from "../../../engine/resp/reply.ts";
-import {
-  readCommandRecord,
-  withVersionMark,
-} from "../../../engine/state-machine/command-record.ts";
+import { readCommandRecord } from "../../../engine/state-machine/command-record.ts";
 import type { ClientStream, Withdraw } from "../client/client-stream.ts";
-import { countCommand, versionMark } from "./command-runner.ts";
+import { countCommand } from "./command-runner.ts";
 import { lateRefusal } from "./refusals.ts";
 import { encodeMultibulk } from "../../../engine/resp/multibulk.ts";
 import { isPaused } from "../../../engine/shards/shard-state.ts";
@@ -215,8 +212,7 @@ export function blockOnWrite(
       else client.nextReply().error(refusal);
     };
   }
-  const buffer = withVersionMark(versionMark(client, command), bytes);
-  const request = { buffer, start: 0, end: buffer.length };
+  const request = { buffer: bytes, start: 0, end: bytes.length };
   const { database } = client;
   const blocked = host.writePath.submitBlocking(request, answer, { userId, timeoutMs, database });
   if (typeof blocked === "string") {

@@ -26,19 +26,12 @@ import { TransactionReader } from "../../../engine/state-machine/transaction-rec
 import { transactionRefusal } from "../../../engine/state-machine/budget/budget.ts";
 import { basicCost } from "../../../engine/commands/costs.ts";
 import type { QueuedRead } from "../../../engine/state-machine/write-client.ts";
-import { LEVEL_0_4 } from "../../../engine/feature-level.ts";
-import { versionMarkFor } from "../../../engine/replay/older-redis.ts";
 import { renamesMark } from "../../../engine/state-machine/command-record.ts";
-
-export function versionMark({ host }: ClientStream, { group }: RunnableCommand): number {
-  return versionMarkFor(host.replica.membership.featureLevel(), group);
-}
 
 /** The mark that gives a logged script this node's `rename-command` settings, or null if it needs none. */
 export function loggedRenames({ host }: ClientStream): Buffer | null {
   const { renames } = host.table;
-  if (renames === "" || host.replica.membership.featureLevel() < LEVEL_0_4) return null;
-  return renamesMark(renames);
+  return renames === "" ? null : renamesMark(renames);
 }
 
 /** The log message, which writes use too. */

@@ -225,7 +225,7 @@ export function runSharedWrite(client: ClientStream, command: WriteCommand, argv
   const words = Array.from({ length: argv.count - first }, (_, index) =>
     Buffer.from(argv.bytes(first + index)),
   );
-  const shared = { name, arguments: words, redisVersion: 700 } as const;
+  const shared = { name, arguments: words };
   const actor = { userId: client.access.user!.id, aclRevision: guard.users().revision };
   const reply = client.nextReply();
   // The earlier feature level check covered only this shard. Shard 0 would log the command even if some members cannot

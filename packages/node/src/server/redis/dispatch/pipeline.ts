@@ -11,7 +11,7 @@ import type {
   WriteCommand,
   LookupCounters,
 } from "../../../engine/commands/command.ts";
-import { inDatabase, withVersionMark } from "../../../engine/state-machine/command-record.ts";
+import { inDatabase } from "../../../engine/state-machine/command-record.ts";
 import type { WriteClient, QueuedRead } from "../../../engine/state-machine/write-client.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
@@ -25,7 +25,6 @@ import {
   runCommand,
   runQueued,
   runTransaction,
-  versionMark,
   type ConnectionContext,
 } from "./command-runner.ts";
 import { refusalFor } from "./refusals.ts";
@@ -38,8 +37,6 @@ import {
 } from "./pipeline-queues.ts";
 import { TAKEN } from "./outcomes.ts";
 import { codeOf } from "../../monitoring/statistics.ts";
-import { NO_VERSION_MARK } from "../../../engine/replay/older-redis.ts";
-import { stampVersionMark } from "../../../engine/state-machine/transaction-record.ts";
 import { slotOfRequest } from "../../../engine/commands/registry/request-slot.ts";
 import { slotOfTransaction } from "../../../engine/state-machine/slot-check.ts";
 import type { Transaction } from "../transaction.ts";
@@ -132,7 +129,7 @@ export class Pipeline implements WriteClient {
 
   /** Submits the write `buffer[start, end)`, or replies with an error. */
   submit(command: RunnableCommand, buffer: Buffer, start: number, end: number): number {
-    if (this.#client.database !== 0 || versionMark(this.#client, command) !== NO_VERSION_MARK) {
+    if (this.#client.database !== 0) {
       return this.submitMarked(command, buffer.subarray(start, end));
     }
     const sizeBytes = end - start;
@@ -148,8 +145,7 @@ export class Pipeline implements WriteClient {
 
   /** Like `submit`, for a log record that carries metadata in addition to the request. */
   submitMarked(command: RunnableCommand, marked: Buffer): number {
-    const version = versionMark(this.#client, command);
-    const record = inDatabase(this.#client.database, withVersionMark(version, marked));
+    const record = inDatabase(this.#client.database, marked);
     const { length } = record;
     const { host } = this.#client;
     const room = this.#writes.roomFor(length, host);
@@ -170,7 +166,6 @@ export class Pipeline implements WriteClient {
     const { host } = this.#client;
     const room = this.#writes.roomFor(length, host);
     if (room !== TAKEN) return room;
-    stampVersionMark(record, versionMark(this.#client, command));
     const isTimed = !isBrief || host.watch.times(host.statistics.of(command), length);
     const rehearses = changesConnection || searches || (hasReads && this.#client.tracking !== null);
     this.rehearsesTransaction = rehearses || (this.rehearsesTransaction && !this.isEmpty);

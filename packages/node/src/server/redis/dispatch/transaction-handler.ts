@@ -22,7 +22,6 @@ import type { Pipeline } from "./pipeline.ts";
 import { execSpelling } from "../../monitoring/command-watch.ts";
 import { TOO_LARGE, type Transaction } from "../transaction.ts";
 import { usableDatabase } from "../../../engine/commands/arguments/database.ts";
-import { LEVEL_0_4 } from "../../../engine/feature-level.ts";
 import { stampWithoutMemory } from "../../../engine/state-machine/transaction-record.ts";
 import type { RequestSlot } from "../../../engine/commands/registry/request-slot.ts";
 import { slotOfTransaction } from "../../../engine/state-machine/slot-check.ts";
@@ -207,9 +206,7 @@ export class TransactionHandler {
     const { host } = client;
     if (host.pause.isOn && transaction.changesKeys) return PAUSED;
     const scriptsLackMemory = this.#hasScript && outOfMemory(host) !== null;
-    // Release 0.3.0 cannot tell the scripts of a transaction that memory is full.
-    const isRefused = scriptsLackMemory && host.replica.membership.featureLevel() < LEVEL_0_4;
-    const refusal = transaction.needsMemory || isRefused ? memoryRefusal(host) : null;
+    const refusal = transaction.needsMemory ? memoryRefusal(host) : null;
     if (refusal !== null) return this.#refuse(command, argv, refusal);
     const length = transaction.write(host.replica.keyChanges(), client.database);
 

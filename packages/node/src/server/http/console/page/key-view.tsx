@@ -42,9 +42,7 @@ export function KeyView(props: { database: number; name: string; onRead: (facts:
       // The key is read before its facts, so that a change between the two counts as a conflict.
       await reader.inspect([["TYPE", key]], QUIETLY);
       const exists = [...reader.seen];
-      // A shard that still runs release 0.3.0 sends no digest, and refuses this request.
-      if (exists.length > 0)
-        await reader.inspect([["PEXPIRETIME", key]], { ...QUIETLY, watch: true });
+      await reader.inspect([["PEXPIRETIME", key]], { ...QUIETLY, watch: true });
       const { replies, denials } = await new Reader(target).inspect(factCommands(key), options);
       const facts = factsOf(replies);
       if (!signal.aborted) onRead(facts);
