@@ -7,6 +7,7 @@
  * `state-machine/scripts/legacy-charges.ts` has the costs of scripts without a budget.
  */
 import {
+  FEATURE_LEVEL_MAX,
   LEVEL_0_1,
   LEVEL_0_2,
   LEVEL_0_3,
@@ -16,6 +17,9 @@ import {
 
 /** Whether a rule holds for entries at this feature level. */
 type Rule = (level: number) => boolean;
+
+/** A rule for commands, which pass `context.featureLevel`. A read outside a script has no level, and follows the newest rules. */
+type ReplyRule = (level: number | undefined) => boolean;
 
 /** No release wrote the levels between those of the first release and of 0.1.0, so their rules are gone. */
 export const canReplay: Rule = (level) => level <= LEVEL_FIRST_RELEASE || level >= LEVEL_0_1;
@@ -62,16 +66,63 @@ export const chargesScriptsEqually: Rule = (level) => level >= LEVEL_0_3;
 /** An edit of JSON arrays reaches the nested arrays that it has moved. */
 export const followsMovedArrays: Rule = (level) => level >= LEVEL_0_3;
 
-/** A JSON command parses and is charged for only the part of a document that its path leads into. */
-export const parsesJsonParts: Rule = (level) => level >= LEVEL_0_4;
-
 /** The state of a shard has epochs, the status of groups, repairs and a copy of the shared settings. */
 export const hasShardRepair: Rule = (level) => level >= LEVEL_0_3;
 
 /** A move of slots sends large values in chunks, and each of its entries frees a bounded number of pages. */
 export const movesInChunks: Rule = (level) => level >= LEVEL_0_3;
 
-// Until release 0.3.0. This one also holds during a rolling upgrade.
+// Since release 0.4.0.
+
+/** A JSON command parses and is charged for only the part of a document that its path leads into. */
+export const parsesJsonParts: Rule = (level) => level >= LEVEL_0_4;
+
+/** A script or transaction that is stopped changes nothing, so it can also wait for a cold value and run again. */
+export const rollsBack: Rule = (level) => level >= LEVEL_0_4;
+
+/** A script's garbage does not count towards its memory limit. */
+export const refundsGarbage: Rule = (level) => level >= LEVEL_0_4;
+
+/** A function fails if it changes a variable of its library. Before, the change was forgotten after the call. */
+export const refusesLibraryChanges: Rule = (level) => level >= LEVEL_0_4;
+
+/** PUBLISH in a script returns the replicated subscriber counts. Before, the record had those of the client's node. */
+export const replicatesSubscribers: Rule = (level) => level >= LEVEL_0_4;
+
+/** The options HSETEX NX and XX, AGGREGATE COUNT and GEOSEARCH BYPOLYGON. Before, they were syntax errors. */
+export const hasRedis88Options: ReplyRule = (level = FEATURE_LEVEL_MAX) => level >= LEVEL_0_4;
+
+/** DUMP writes the idempotent IDs of a stream, and RESTORE reads the payloads of Redis 8.8 and Valkey 9. */
+export const hasRedis88Payloads: ReplyRule = (level = FEATURE_LEVEL_MAX) => level >= LEVEL_0_4;
+
+/** The highest delivery count of a stream entry stays. Before, it wrapped around. */
+export const keepsFatalCount: Rule = (level) => level >= LEVEL_0_4;
+
+/** A geo search that stores nothing is charged once it has found its cells, and not in advance. */
+export const chargesGeoSearchLate: Rule = (level) => level >= LEVEL_0_4;
+
+/** FT.DROPINDEX DD keeps the keys that could not be indexed. */
+export const keepsUnindexedKeys: Rule = (level) => level >= LEVEL_0_4;
+
+/** Every hash with expiring fields is in the index of deadlines. Before, RESTORE could leave one out. */
+export const listsExpiringHashes: Rule = (level) => level >= LEVEL_0_4;
+
+/** Pages of collections move to disk, and RENAME and MOVE leave a cold value there. */
+export const hasColdPages: Rule = (level) => level >= LEVEL_0_4;
+
+/** The entry that raises a cluster to these levels replaces the former default, `session`. */
+export const defaultsToLeaseReads: Rule = (level) => level >= LEVEL_0_4;
+
+/** The shards share all cluster-wide settings, and serve only while they reach a majority of the shards. */
+export const sharesAllSettings: Rule = (level) => level >= LEVEL_0_4;
+
+/** A flush of the first shard keeps the search indexes, as on the other shards. */
+export const keepsSharedIndexes: Rule = (level) => level >= LEVEL_0_4;
+
+/** A shard that gets slots without a move skips the fencing tokens that their former owner may have issued. */
+export const skipsLostTokens: Rule = (level) => level >= LEVEL_0_4;
+
+// Until release 0.3.0.
 
 /** A script is stopped after the steps of the former setting `lua-step-limit`. */
 export const obeysStepLimit: Rule = (level) => level < LEVEL_0_4;

@@ -2,7 +2,7 @@
 import type { ColdPlace, Keyspace } from "@ferrite/storage";
 import { OverBudget } from "../commands/views/budget-view.ts";
 import { AWAITED_VALUES, type DiskWait } from "../commands/views/cold-keys.ts";
-import { LEVEL_0_4 } from "../feature-level.ts";
+import { rollsBack } from "../replay/level-rules.ts";
 import type { ShardState } from "../shards/shard-state.ts";
 import type { ApplyContext } from "./apply-context.ts";
 import { isColdUnreadable, NOT_LOADED, ownMemoryError, ReplicaError } from "./errors.ts";
@@ -57,7 +57,7 @@ export class AtomicRequests {
    */
   get hasColdData(): boolean {
     const { keyspace, members } = this.#parts;
-    return keyspace.cold.segments.liveBytes > 0 && members.level >= LEVEL_0_4;
+    return keyspace.cold.segments.liveBytes > 0 && rollsBack(members.level);
   }
 
   /** Runs a step that only a cold value can interrupt. @throws ValueAwaited */

@@ -8,7 +8,7 @@ import { isFull, KEYSPACE_FULL } from "../commands/memory-refusals.ts";
 import type { ApplyContext } from "./apply-context.ts";
 import type { ApplyListener } from "./apply-listener.ts";
 import { RequestStopped } from "./atomic-requests.ts";
-import { LEVEL_0_4 } from "../feature-level.ts";
+import { rollsBack } from "../replay/level-rules.ts";
 import { ownMemoryError } from "./errors.ts";
 import { mayReadCold } from "./needed-values.ts";
 import type { Waiter } from "./waiting-clients.ts";
@@ -56,7 +56,7 @@ export class CommandsInApply {
 
   /** Other commands are refused before they change anything, and read nothing from disk. */
   #mayStopMidway(command: WriteCommand, context: ApplyContext): boolean {
-    if (command.group === "scripting") return context.featureLevel >= LEVEL_0_4;
+    if (command.group === "scripting") return rollsBack(context.featureLevel);
     return this.#parts.atomic.hasColdData && mayReadCold(context.keyspace, command, context.argv);
   }
 

@@ -1,7 +1,7 @@
 /** Applies internal writes (internal-writes.ts) and Raft configurations: authorizes each and dispatches it to its part of the state. */
 import { decodeConfiguration, type Entry } from "@ferrite/raft";
 import { isSharedSetting } from "../commands/agreed-settings.ts";
-import { FEATURE_LEVEL_MIN, LEVEL_0_3, LEVEL_0_4 } from "../feature-level.ts";
+import { FEATURE_LEVEL_MIN, LEVEL_0_3 } from "../feature-level.ts";
 import type { Reply } from "../resp/reply.ts";
 import { BatchKind, NODE_ACTOR_ID, uuidText, uuidBytes } from "./batch.ts";
 import { unreadableEntry, checkLevel, ReplicaError } from "./errors.ts";
@@ -20,7 +20,7 @@ import { withSharedSettings } from "../shards/map-changes.ts";
 import { ALL_SLOTS, formatSlots } from "../shards/slots.ts";
 import { watchingRule, applyShardWrite } from "./shards/shards-in-apply.ts";
 import type { ReplicatedState } from "./replicated-state.ts";
-import { changesMembers } from "../replay/level-rules.ts";
+import { changesMembers, defaultsToLeaseReads } from "../replay/level-rules.ts";
 import type { Departures } from "../membership/members-table.ts";
 
 /** An error reply, a count, or null for OK. */
@@ -112,8 +112,7 @@ function checkFeedSetting({ changes, settings }: ReplicatedState): void {
 }
 
 function renewFeed(machine: ReplicatedState, id: string): Outcome {
-  const { changes, keyspace, scripts, members, settings, timeMs } = machine;
-  if (members.level < LEVEL_0_4) return UNKNOWN;
+  const { changes, keyspace, scripts, settings, timeMs } = machine;
   const hasJson = settings.current.replicatesJson === "yes";
   const first = { id, offset: 0, renewedAtMs: timeMs, hasJson };
   (changes.feed ??= new ChangeFeed(first, keyspace, scripts.libraries)).renew(timeMs);
@@ -207,7 +206,7 @@ function raiseLevel(machine: ReplicatedState, words: readonly string[]): void {
   machine.changes.endFeed();
   machine.anchors.nameKey ??= words.at(3);
   if (before === FEATURE_LEVEL_MIN && level >= LEVEL_0_3) settings.adoptNewDefaults();
-  if (before < LEVEL_0_4 && level >= LEVEL_0_4 && !shards.isSecondary)
+  if (!defaultsToLeaseReads(before) && defaultsToLeaseReads(level) && !shards.isSecondary)
     settings.replaceSessionDefault();
 }
 

@@ -4,7 +4,7 @@
  * node, but only the client's node keeps the reply.
  */
 import { EntryKind, type Configuration, type Entry, type Index } from "@ferrite/raft";
-import { FEATURE_LEVEL_MIN, LEVEL_0_4 } from "../feature-level.ts";
+import { FEATURE_LEVEL_MIN } from "../feature-level.ts";
 import type { Reply } from "../resp/reply.ts";
 import {
   beginEntry,
@@ -27,7 +27,7 @@ import { TransactionsInApply } from "./transactions-in-apply.ts";
 import type { ServicePlace } from "./waiting-service.ts";
 import type { WriteClient } from "./write-client.ts";
 import type { ApplyListener, CommandObserver, ApplyTimeSlice } from "./apply-listener.ts";
-import { tracksChanges } from "../replay/level-rules.ts";
+import { hasColdPages, listsExpiringHashes, tracksChanges } from "../replay/level-rules.ts";
 import {
   applyLeaderWrites,
   applyConfiguration,
@@ -264,7 +264,8 @@ export class StateMachine extends ReplicatedState {
 
   #followLevel(): void {
     const { hashes, cold } = this.keyspace;
-    hashes.paged.listsAll = cold.movesStubs = cold.movesPages = this.members.level >= LEVEL_0_4;
+    hashes.paged.listsAll = listsExpiringHashes(this.members.level);
+    cold.movesStubs = cold.movesPages = hasColdPages(this.members.level);
   }
 
   /** Expires users as of the entry's time. */

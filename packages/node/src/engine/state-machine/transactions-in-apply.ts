@@ -10,7 +10,7 @@ import type { ApplyContext } from "./apply-context.ts";
 import { TransactionReader } from "./transaction-record.ts";
 import type { WriteClient } from "./write-client.ts";
 import { admitRead, transactionRefusal } from "./budget/budget.ts";
-import { LEVEL_0_4 } from "../feature-level.ts";
+import { rollsBack } from "../replay/level-rules.ts";
 import { refuseSlot, slotOfTransaction, slotRefusal } from "./slot-check.ts";
 import type { ReplicatedState } from "./replicated-state.ts";
 import { SilentReply } from "../resp/reply.ts";
@@ -53,7 +53,7 @@ export class TransactionsInApply {
     context.versionMark = transaction.versionMark;
     context.renames = transaction.renames;
     context.lacksMemory = transaction.lacksMemory;
-    if (context.featureLevel >= LEVEL_0_4) return this.#runAtomically(context, client);
+    if (rollsBack(context.featureLevel)) return this.#runAtomically(context, client);
     const refusal = transactionRefusal(context, table, buffer, recordStart, recordEnd);
     if (refusal !== null) return reply.error(refusal);
     this.#runCommands(context, client);

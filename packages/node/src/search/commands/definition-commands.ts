@@ -11,7 +11,8 @@ import { coldReadNs, READ_NS, SEEK_NS } from "../../engine/commands/costs.ts";
 import { SYNTAX_ERROR } from "../../engine/commands/error-texts.ts";
 import { DECLARED_BYTE_NS } from "../../engine/commands/json/request.ts";
 import { STEP_NS } from "../../engine/json/limits.ts";
-import { LEVEL_0_4, LEVEL_0_3 } from "../../engine/feature-level.ts";
+import { LEVEL_0_3 } from "../../engine/feature-level.ts";
+import { keepsUnindexedKeys } from "../../engine/replay/level-rules.ts";
 import { DOCUMENT_LIMITS, DocumentReader, InvalidDocument } from "./document-reader.ts";
 import { KeyEvent } from "../../engine/commands/key-event.ts";
 import {
@@ -146,7 +147,7 @@ function documentKeys(context: WriteContext, index: IndexDefinition): string[] {
   const keys: string[] = [];
   visitDocuments(context, index, (buffer, start, end) => keys.push(byteString(buffer, start, end)));
   keys.sort();
-  if (context.featureLevel < LEVEL_0_4) return keys;
+  if (!keepsUnindexedKeys(context.featureLevel)) return keys;
   const { cold } = keyspace;
   for (const key of cold.segments.count === 0 ? [] : keys) {
     const ref = keyspace.find(Buffer.from(key, "latin1"), 0, key.length, context.nowMs);

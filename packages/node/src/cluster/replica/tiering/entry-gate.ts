@@ -1,6 +1,6 @@
 /** Holds a committed entry back while the values of the keys that it names are loaded, and while it waits for further ones. */
 import type { Entry } from "@ferrite/raft";
-import { LEVEL_0_4 } from "../../../engine/feature-level.ts";
+import { rollsBack } from "../../../engine/replay/level-rules.ts";
 import { isSpill } from "../../../engine/state-machine/batch.ts";
 import type { AwaitedValue } from "../../../engine/state-machine/begun-entry.ts";
 import { ReplicaError } from "../../../engine/state-machine/errors.ts";
@@ -127,7 +127,7 @@ export class EntryGate {
     }
     const needed = new NeededValues(machine, this.#commands);
     needed.addEntry(entry);
-    this.#mayFailRead = needed.isIncomplete && machine.members.level < LEVEL_0_4;
+    this.#mayFailRead = needed.isIncomplete && !rollsBack(machine.members.level);
     if (needed.places.length === 0) return;
     this.#needed = needed;
     this.#load = loader.load(needed.places, false, () => this.#tier.owner.wake());

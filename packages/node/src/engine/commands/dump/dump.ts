@@ -1,5 +1,5 @@
 import { ValueType, type EntryRef } from "@ferrite/storage";
-import { LEVEL_0_4 } from "../../feature-level.ts";
+import { hasRedis88Payloads } from "../../replay/level-rules.ts";
 import { payloadFooter } from "../../rdb/payload.ts";
 import { ANY_REDIS } from "../../rdb/file-writer.ts";
 import { ValueOutput } from "../../rdb/value-output.ts";
@@ -28,8 +28,7 @@ export const dump: ReadCommand = read("dump", "generic", {
     const { name, rdb } = VALUE_TYPES[keyspace.type(ref)];
     if (rdb === null) return reply.error(`ERR DUMP can not pack a value of the type ${name}`);
     const output = new ValueOutput();
-    // In a script, the reply must be that of the members of the previous release.
-    const idempotentIdsAtMs = (context.featureLevel ?? LEVEL_0_4) >= LEVEL_0_4 ? nowMs : null;
+    const idempotentIdsAtMs = hasRedis88Payloads(context.featureLevel) ? nowMs : null;
     if (idempotentIdsAtMs !== null && keyspace.type(ref) === ValueType.Stream) {
       keyspace.streams.open(ref);
       const { ids } = keyspace.streams.idempotentIds.tracked(nowMs);

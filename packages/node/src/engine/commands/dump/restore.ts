@@ -13,9 +13,10 @@ import { parseInteger } from "../arguments/integer.ts";
 import { findKey } from "../lookup.ts";
 import { STRING_BYTES_MAX } from "../string/value.ts";
 import { BuiltValue } from "./built-value.ts";
-import { isReadableAt, checksFooterAsRelease03 } from "./payload-version.ts";
+import { isReadableAt } from "./payload-version.ts";
 import { READ_NS, unpackingCharge } from "../costs.ts";
 import { type Estimate, OverBudget } from "../views/budget-view.ts";
+import { hasRedis88Payloads } from "../../replay/level-rules.ts";
 
 export const restore: WriteCommand = write("restore", "generic", {
   summary: "Creates a key from a value serialized by DUMP",
@@ -57,7 +58,7 @@ function runRestore(context: WriteContext): void {
   if (old !== 0 && !options.replace) return reply.error("BUSYKEY Target key name already exists.");
   const expireAtMs = expiryOf(argv, options, nowMs);
   if (typeof expireAtMs === "string") return reply.error(expireAtMs);
-  const content = payloadContent(argv.bytes(3), checksFooterAsRelease03(context));
+  const content = payloadContent(argv.bytes(3), !hasRedis88Payloads(context.featureLevel));
   if (content === null) return reply.error("ERR DUMP payload version or checksum are wrong");
   const key = { buffer: argv.buffer, start: argv.starts[1], end: argv.ends[1] };
   // Remove an expired entry first, because `exchange` expects the key to be absent.

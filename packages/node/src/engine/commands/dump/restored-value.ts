@@ -11,7 +11,7 @@ import type {
   VectorElement,
   VectorSetFacts,
 } from "../../rdb/value-visitor.ts";
-import { LEVEL_0_4 } from "../../feature-level.ts";
+import { hasRedis88Payloads } from "../../replay/level-rules.ts";
 import type { WriteContext } from "../command.ts";
 import { restoreJson } from "../json/value-type.ts";
 import { IDEMPOTENT_ID_BYTES, IDEMPOTENT_ID_NS } from "../stream/costs.ts";
@@ -154,17 +154,17 @@ export class RestoredValue implements ValueVisitor {
 
   pending(pending: StreamPending): void {
     this.budget?.require(RECORD_NS, RECORD_BYTES);
-    // Release 0.3.0 rejects such a payload.
-    if (this.#featureLevel < LEVEL_0_4 && pending.deliveries > Number.MAX_SAFE_INTEGER)
+    // Release 0.3.0 rejected such a payload.
+    if (!hasRedis88Payloads(this.#featureLevel) && pending.deliveries > Number.MAX_SAFE_INTEGER)
       throw new RdbValueError("a delivery count is too large");
     this.#stream?.pending(pending);
   }
 
   consumer(consumer: StreamConsumer): void {
     this.budget?.require(RECORD_NS, RECORD_BYTES);
-    // Release 0.3.0 ignores the active time.
+    // Release 0.3.0 ignored the active time.
     this.#stream?.consumer(
-      this.#featureLevel < LEVEL_0_4 ? { ...consumer, activeAtMs: null } : consumer,
+      hasRedis88Payloads(this.#featureLevel) ? consumer : { ...consumer, activeAtMs: null },
     );
   }
 

@@ -1,12 +1,11 @@
 /** The commands on whole databases. */
 import { ALL_DATABASES } from "@ferrite/acl";
-import { LEVEL_0_4 } from "../../feature-level.ts";
 import { databaseBit, readDatabase, usableDatabase } from "../arguments/database.ts";
 import { read, write, type SharedFacts } from "../builders.ts";
 import type { ReadCommand, WriteCommand, WriteContext } from "../command.ts";
 import { basicCost, flushCost } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
-import { flushesLazily } from "../../replay/level-rules.ts";
+import { flushesLazily, keepsSharedIndexes } from "../../replay/level-rules.ts";
 
 /**
  * Removes the keys of one database, or of all if it is null. The latter takes constant time, because the garbage
@@ -20,11 +19,10 @@ function flushKeyspace(context: WriteContext, database: number | null): void {
   if (database === null) keyspace.clear();
   else if (isAsync && flushesLazily(context.featureLevel ?? 0)) keyspace.clearDatabaseLazily();
   else keyspace.clearDatabase();
-  // Shards share the index definitions, and the other shards still have keys. Before level 12, the first shard dropped them.
-  const keepsIndexes =
-    (context.featureLevel ?? 0) >= LEVEL_0_4
-      ? context.slots?.isSharded
-      : context.slots?.isSecondary;
+  // Shards share the index definitions, and the other shards still have keys.
+  const keepsIndexes = keepsSharedIndexes(context.featureLevel ?? 0)
+    ? context.slots?.isSharded
+    : context.slots?.isSecondary;
   if ((database ?? 0) === 0 && keepsIndexes !== true) context.searchIndexes.clear();
   context.allChanged(database);
   reply.ok();

@@ -1,5 +1,5 @@
 import { ValueType, type RankRange } from "@ferrite/storage";
-import { LEVEL_0_4 } from "../../feature-level.ts";
+import { chargesGeoSearchLate, hasRedis88Options } from "../../replay/level-rules.ts";
 import { addResult } from "../combination-costs.ts";
 import type { Cost } from "../views/budget-view.ts";
 import { candidateRanges } from "./matches.ts";
@@ -20,7 +20,7 @@ const PLAIN_ARGUMENTS_MAX = 20;
 
 /** A search that stores nothing is charged once it has found its cells, so that it looks them up only once. */
 export function isChargedWhileRunning({ mayStore }: SearchForm, featureLevel: number): boolean {
-  return !mayStore && featureLevel >= LEVEL_0_4;
+  return !mayStore && chargesGeoSearchLate(featureLevel);
 }
 
 /** `elements` is the most that the search can return. */
@@ -43,7 +43,7 @@ export function searchCost(form: SearchForm): Cost {
   return (estimate) => {
     const { keyspace } = estimate;
     // Parsing a polygon computes its centre, so the arguments are charged before they are parsed.
-    if (estimate.featureLevel >= LEVEL_0_4) {
+    if (hasRedis88Options(estimate.featureLevel)) {
       estimate.work((estimate.argv.count - PLAIN_ARGUMENTS_MAX) * VERTEX_NS);
       if (estimate.isOverBudget) return;
     }

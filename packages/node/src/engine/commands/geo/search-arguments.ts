@@ -1,6 +1,6 @@
 /** Parses the arguments of the geo search commands, reporting errors in the same order as Redis. */
 import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
-import { LEVEL_0_4 } from "../../feature-level.ts";
+import { hasRedis88Options } from "../../replay/level-rules.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { parseDouble } from "../arguments/double.ts";
 import type { KeyContext } from "../command.ts";
@@ -31,15 +31,11 @@ export class SearchArguments {
 
   /** `ref` is the sorted set to search, or 0 if the key is missing. */
   constructor(
-    {
-      argv,
-      keyspace,
-      featureLevel = LEVEL_0_4,
-    }: Pick<KeyContext, "argv" | "keyspace" | "featureLevel">,
+    { argv, keyspace, featureLevel }: Pick<KeyContext, "argv" | "keyspace" | "featureLevel">,
     ref: EntryRef,
     form: SearchForm,
   ) {
-    this.#hasPolygons = featureLevel >= LEVEL_0_4 && form.kind.startsWith("search");
+    this.#hasPolygons = hasRedis88Options(featureLevel) && form.kind.startsWith("search");
     this.#argv = argv;
     this.#keyspace = keyspace;
     this.#ref = ref;

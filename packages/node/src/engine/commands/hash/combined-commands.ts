@@ -10,7 +10,7 @@ import { KeyEvent } from "../key-event.ts";
 import { reportElementRemoval } from "../removal-events.ts";
 import { openHashToWrite, replyValueOf } from "./open-hash.ts";
 import { costPerArgument, SEEK_NS } from "../costs.ts";
-import { LEVEL_0_4 } from "../../feature-level.ts";
+import { hasRedis88Options } from "../../replay/level-rules.ts";
 
 /** For each option: whether the time is relative, and its unit in ms. */
 const TIMES = { EX: [true, 1000], PX: [true, 1], EXAT: [false, 1000], PXAT: [false, 1] } as const;
@@ -174,7 +174,7 @@ export const hsetex: WriteCommand = write("hsetex", "hash", {
     const { argv, keyspace, nowMs, reply } = context;
     const options = readFieldOptions(argv, nowMs, {
       ...HSETEX_SYNTAX,
-      hasKeyConditions: context.featureLevel >= LEVEL_0_4,
+      hasKeyConditions: hasRedis88Options(context.featureLevel),
     });
     if (typeof options === "string") return reply.error(options);
     if (!openHashToWrite(context)) return;

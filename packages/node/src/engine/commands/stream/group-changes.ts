@@ -7,7 +7,7 @@ import { ArgumentRange } from "../arguments/argument-range.ts";
 import type { WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { idText } from "./stream-id-text.ts";
-import { LEVEL_0_4 } from "../../feature-level.ts";
+import { keepsFatalCount } from "../../replay/level-rules.ts";
 import { INT64_MAX } from "../arguments/integer.ts";
 
 interface Claim {
@@ -36,7 +36,7 @@ export function claimEntry(
 
 /** The highest count marks an entry that XNACK has declared fatal, so it does not wrap around. */
 export function oneMoreDelivery({ featureLevel }: WriteContext, count: Counter): Counter {
-  return count === INT64_MAX && featureLevel >= LEVEL_0_4 ? count : addCounters(count, 1);
+  return count === INT64_MAX && keepsFatalCount(featureLevel) ? count : addCounters(count, 1);
 }
 
 /** Finds or creates the consumer of argument `index`, and updates its times. As in Redis, this does not count as a change of the key. */

@@ -21,7 +21,7 @@ import { REPLY_BYTES_MAX, replyBytes, replyWithValue, isCountedError } from "./l
 import type { ScriptCommands } from "./script-commands.ts";
 import { scriptAbort, ScriptBudget } from "./script-budget.ts";
 import { RequestStopped } from "../atomic-requests.ts";
-import { LEVEL_0_4 } from "../../feature-level.ts";
+import { refundsGarbage, refusesLibraryChanges } from "../../replay/level-rules.ts";
 import { READ_NS } from "../../commands/costs.ts";
 import type { Sha1 } from "../../commands/digest.ts";
 import type { Runtimes } from "./runtimes.ts";
@@ -61,13 +61,13 @@ export function runScript(
   const script = ScriptBudget.of(caller.budget);
   commands.begin(caller, call, running.flags ?? 0, script);
   const losesState = (): boolean =>
-    outerState !== undefined && commands.runsAt(LEVEL_0_4) && outerState.hasChanged();
+    outerState !== undefined && commands.follows(refusesLibraryChanges) && outerState.hasChanged();
   let outcome: LuaValue;
   try {
     [outcome] = runtime.call(callee, () => {
       script?.start();
       const given = values();
-      if (commands.runsAt(LEVEL_0_4)) script?.refundGarbage({ runtime, commands });
+      if (commands.follows(refundsGarbage)) script?.refundGarbage({ runtime, commands });
       return given;
     });
     commands.checkValues();

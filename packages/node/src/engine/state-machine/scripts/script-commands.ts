@@ -18,7 +18,8 @@ import type {
 import type { KeyEvent } from "../../commands/key-event.ts";
 import { isForScripts, isBlockingPop } from "../../commands/scripting/for-scripts.ts";
 import { ALLOW_OOM, NO_WRITES } from "../../commands/scripting/script-flags.ts";
-import { FEATURE_LEVEL_MAX, LEVEL_0_4 } from "../../feature-level.ts";
+import { FEATURE_LEVEL_MAX } from "../../feature-level.ts";
+import { rollsBack } from "../../replay/level-rules.ts";
 import type { AudienceView, SubscribersView } from "../../commands/views/pubsub-view.ts";
 import type {
   ScriptCall,
@@ -129,9 +130,9 @@ export class ScriptCommands {
     this.#readAhead = new ScriptReadAhead(parts.keyspace, this.answer);
   }
 
-  /** Whether a script or function is running at this feature level or above. */
-  runsAt(featureLevel: number): boolean {
-    return this.isRunning && this.#context.featureLevel >= featureLevel;
+  /** Whether a script or function is running at a feature level that has this rule. */
+  follows(rule: (featureLevel: number) => boolean): boolean {
+    return this.isRunning && rule(this.#context.featureLevel);
   }
 
   begin(caller: ScriptCaller, call: ScriptCall, flags: number, budget: ScriptBudget | null): void {
@@ -146,7 +147,7 @@ export class ScriptCommands {
     if (renames !== (this.#renames?.text ?? ""))
       this.#renames = renames === "" ? null : new ScriptRenames(renames, this.#parts.sha1);
     this.#context.begin(caller, call);
-    const mayWait = this.#context.featureLevel >= LEVEL_0_4;
+    const mayWait = rollsBack(this.#context.featureLevel);
     this.#coldCharges = hasCold ? new ColdCharges(keyspace, argv, call.keyCount, mayWait) : null;
     this.#outlet = call.outlet;
     call.outlet?.began(caller.argv);

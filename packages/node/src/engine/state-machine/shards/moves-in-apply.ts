@@ -5,7 +5,6 @@
  */
 import { KeyspaceError } from "@ferrite/storage";
 import { isFull, KEYSPACE_FULL } from "../../commands/memory-refusals.ts";
-import { LEVEL_0_4 } from "../../feature-level.ts";
 import { RdbValueError } from "../../rdb/value-input.ts";
 import {
   isReceiving,
@@ -27,12 +26,12 @@ import {
   type MovedKey,
 } from "./moved-keys.ts";
 import type { LoneTargetWrite, PurgeWrite, SourceWrite, TargetWrite } from "./shard-writes.ts";
-import { hasShardRepair, movesInChunks } from "../../replay/level-rules.ts";
+import { hasShardRepair, movesInChunks, skipsLostTokens } from "../../replay/level-rules.ts";
 import type { ReplicatedState } from "../replicated-state.ts";
 
 /** Call when the shard gets slots without a move, because their former owner may have issued higher fencing tokens. */
 export function skipLostTokens({ changes, members, timeMs }: ReplicatedState): void {
-  if (members.level >= LEVEL_0_4) changes.stamps.skipLostHistory(timeMs);
+  if (skipsLostTokens(members.level)) changes.stamps.skipLostHistory(timeMs);
 }
 
 /** An error reply, or a count. Errors that begin with `RETRY` end only the attempt; all others end the move. */

@@ -6,7 +6,7 @@
 import type { User, UsersChange, UserTable } from "@ferrite/acl";
 import { isSharedSetting } from "../../commands/agreed-settings.ts";
 import { sharedLevel } from "../../commands/shared-level.ts";
-import { LEVEL_0_2, LEVEL_0_3, LEVEL_0_4 } from "../../feature-level.ts";
+import { LEVEL_0_2, LEVEL_0_3 } from "../../feature-level.ts";
 import * as maps from "../../shards/map-changes.ts";
 import {
   ISOLATION_SETTING,
@@ -47,7 +47,7 @@ import {
   type ShardWrite,
   type IsolationWrite,
 } from "./shard-writes.ts";
-import { hasShardRepair } from "../../replay/level-rules.ts";
+import { hasShardRepair, sharesAllSettings } from "../../replay/level-rules.ts";
 import type { ClusterSettings } from "../cluster-settings.ts";
 import { NODE_ONLY } from "../write-check.ts";
 import { NODE_ACTOR_ID } from "../batch.ts";
@@ -172,7 +172,9 @@ function enable(
   const isServeChosen = settings.current.isolatedShards === "serve";
   const first = {
     ...firstMap(write.first),
-    ...(members.level >= LEVEL_0_4 && { sharedSettings: isServeChosen ? [ISOLATION_SETTING] : [] }),
+    ...(sharesAllSettings(members.level) && {
+      sharedSettings: isServeChosen ? [ISOLATION_SETTING] : [],
+    }),
   };
   const map = write.kind === "change" ? maps.withChange(first, write.change) : first;
   if (typeof map === "string") return map;
@@ -224,7 +226,7 @@ function changedMap(map: SlotMap, write: MapWrite, level: number): SlotMap | str
     case "declare":
       return maps.withDeclaration(map, write.count);
     case "upgrade":
-      if (Math.min(level, sharedLevel(map)) < LEVEL_0_4 || map.sharedSettings !== undefined)
+      if (!sharesAllSettings(Math.min(level, sharedLevel(map))) || map.sharedSettings !== undefined)
         return map;
       return maps.withSharedSettings(map, write.keepsServe ? [ISOLATION_SETTING] : []);
     case "skipEmpty":

@@ -2,7 +2,7 @@
 import { GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import type { Journal } from "@ferrite/storage";
 import type { Publication, SubscriptionKind } from "../../../engine/commands/views/pubsub-view.ts";
-import { LEVEL_0_4 } from "../../../engine/feature-level.ts";
+import { replicatesSubscribers } from "../../../engine/replay/level-rules.ts";
 import { keyAt, keyRange } from "../../../engine/commands/builders.ts";
 import { edge, type EdgeContext } from "../edge-command.ts";
 import type { EdgeCommand, KeySpec, ScriptContext } from "../../../engine/commands/command.ts";
@@ -117,7 +117,7 @@ function runPublish(context: EdgeContext, isShard: boolean): void {
 /** Only the node of the script's client sends the message. The reply must be identical on all nodes, so it uses replicated counts. */
 function publishInScript(context: ScriptContext, isShard: boolean): void {
   const { argv, reply, audience, outlet, keyspace, subscribers } = context;
-  const isReplicated = context.featureLevel >= LEVEL_0_4;
+  const isReplicated = replicatesSubscribers(context.featureLevel);
   if (isReplicated) context.budget?.require(subscribers.matchingNs(argv.length(1)), 0);
   const { journal } = keyspace;
   const publication = { isShard, channel: argv.bytes(1), message: argv.bytes(2) };

@@ -1,6 +1,5 @@
 /** FUNCTION and its subcommands. */
 import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
-import { checksFooterAsRelease03 } from "../../../engine/commands/dump/payload-version.ts";
 import { dumpLibraries, readLibraries } from "../../../engine/rdb/payload.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
 import { container, write } from "../../../engine/commands/builders.ts";
@@ -16,6 +15,7 @@ import type { Library, RestorePolicy } from "../../../engine/commands/views/scri
 import { SCRIPT_FLAGS } from "../../../engine/commands/scripting/script-flags.ts";
 import { bytesOf, replyValue, wordSet, type ReplyValue } from "../replies.ts";
 import { helpCommand } from "../../../engine/commands/registry/help.ts";
+import { hasRedis88Payloads } from "../../../engine/replay/level-rules.ts";
 
 const FACTS = { group: "scripting", since: "7.0.0" } as const;
 
@@ -162,7 +162,7 @@ const functionRestore: WriteCommand = write("function|restore", FACTS, {
     }
     const codes = readLibraries(
       argv.bytes(2),
-      checksFooterAsRelease03(context),
+      !hasRedis88Payloads(context.featureLevel),
       unpackingCharge(context),
     );
     if (typeof codes === "string") return reply.error(codes);

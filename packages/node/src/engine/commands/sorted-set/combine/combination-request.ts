@@ -1,5 +1,5 @@
 /** numkeys key [key ...] [WEIGHTS weight ...] [AGGREGATE SUM | MIN | MAX | COUNT] [WITHSCORES], and the LIMIT of ZINTERCARD. */
-import { LEVEL_0_4 } from "../../../feature-level.ts";
+import { hasRedis88Options } from "../../../replay/level-rules.ts";
 import type { KeyContext } from "../../command.ts";
 import { NOT_AN_INTEGER, refused, SYNTAX_ERROR } from "../../error-texts.ts";
 import { parseInteger } from "../../arguments/integer.ts";
@@ -72,7 +72,7 @@ function refuseCount(count: number | bigint | null, keysMax: number, name: strin
 }
 
 function readOptions(
-  { argv, featureLevel = LEVEL_0_4 }: KeyContext,
+  { argv, featureLevel }: KeyContext,
   first: number,
   sources: readonly ScoredSource[],
   form: CombinationForm,
@@ -90,7 +90,7 @@ function readOptions(
       index += sources.length;
     } else if (form.hasWeights && left >= 1 && argv.isWord(index, "AGGREGATE")) {
       index++;
-      ignoresScores = featureLevel >= LEVEL_0_4 && argv.isWord(index, "COUNT");
+      ignoresScores = hasRedis88Options(featureLevel) && argv.isWord(index, "COUNT");
       const chosen = AGGREGATES.find(([word]) => ignoresScores || argv.isWord(index, word));
       if (chosen === undefined) return SYNTAX_ERROR;
       [, aggregate] = chosen;
