@@ -1,7 +1,7 @@
-/** An upgrade changes the default read consistency to `linearizable`, unless an operator has explicitly chosen `session`. */
+/** An upgrade from release 0.3.0 changes the default read consistency to `linearizable`, unless an operator has explicitly chosen `session`. */
 import { expect, it, onTestFinished } from "vitest";
 import { FERRITE, TestCluster, until } from "../../e2e/harness/cluster.ts";
-import { LATEST_RELEASE, releasedProgram } from "./released-program.ts";
+import { releasedProgram } from "./released-program.ts";
 
 const SETTING = "default-read-consistency";
 
@@ -12,7 +12,7 @@ it.for([
   "an upgrade keeps the read consistency `session` if that choice is recorded in $source",
   { timeout: 300_000 },
   async ({ settings, command }) => {
-    let program = releasedProgram(LATEST_RELEASE);
+    let program = releasedProgram("efd6799");
     const cluster = await TestCluster.start({ nodes: 1, settings, programOf: () => program });
     onTestFinished(() => cluster.close());
     const restart = async (): Promise<void> => {

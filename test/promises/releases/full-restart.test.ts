@@ -70,11 +70,11 @@ it.for(Object.entries(RELEASE_LEVELS).filter(([, level]) => level < RELEASED_LEV
   },
 );
 
-it.for([0, 1])(
-  "two shards of release 0.2.0 keep their keys through an upgrade that starts with shard %i",
+it.for(["1e3d5e2", "efd6799"].flatMap((commit) => [0, 1].map((early) => ({ commit, early }))))(
+  "two shards of the release at commit $commit keep their keys through an upgrade that starts with shard $early",
   TIMEOUT,
-  async (early) => {
-    const released = releasedProgram("1e3d5e2");
+  async ({ commit, early }) => {
+    const released = releasedProgram(commit);
     const programs = [released, released];
     const cluster = new ShardedCluster({ settings: { shards: "2", "join-token": JOIN_TOKEN } });
     onTestFinished(() => cluster.close());
@@ -110,5 +110,10 @@ it.for([0, 1])(
     }
     await cluster.settled(2);
     for (const key of ["{a}", "{b}"]) expect(await cluster.call("GET", key)).toBe(key);
+    for (const shard of cluster.shards) {
+      await expect
+        .poll(() => shard.call(0, "CONFIG", "GET", "acl-isolated-shards"))
+        .toContain("majority");
+    }
   },
 );

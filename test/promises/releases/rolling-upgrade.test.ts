@@ -33,6 +33,10 @@ const WRITES: readonly (readonly string[])[] = [
   ["MSETEX", "1", "conditional", "a", "EX", "100000"],
   ["SET", "conditional", "b", "IFEQ", "a"],
   ["XADD", "stream", "IDMPAUTO", "producer", "*", "field", "value"],
+  ["EVAL", "return redis.call('SET', KEYS[1], redis.call('DUMP', KEYS[2]))", "2", "dump", "stream"],
+  ["EVAL", "return redis.call('APPEND', KEYS[1], redis.call('PUBLISH', 'news', ''))", "1", "sums"],
+  ["INCREX", "bounded", "BYINT", "3", "UBOUND", "10"],
+  ["HSETEX", "expiring", "XX", "FIELDS", "1", "other", "value"],
 ];
 
 describe("A cluster of the latest release", () => {
@@ -100,19 +104,14 @@ describe("A cluster of the latest release", () => {
     expect(await spill("0")).toBe("OK");
   }
 
-  /**
-   * Checks that `request-work-limit` aborts a script but keeps the script's earlier writes. The caller then compares the states,
-   * because the old and the new version must abort at the same write.
-   */
+  /** Checks that both versions stop a script at `request-work-limit` and undo its writes. */
   async function reachWorkLimit(): Promise<void> {
-    const steps = async (): Promise<number> => Number(await cluster.call(0, "GET", "steps"));
     expect(await cluster.call(0, "CONFIG", "SET", "request-work-limit", "20")).toBe("OK");
     for (const { index } of cluster.nodes) {
-      const before = await steps();
       expect(await cluster.call(index, "EVAL", LONG_SCRIPT, "0")).toMatchObject({
         text: expect.stringContaining("the work limit of 20 ms"),
       });
-      expect(await steps()).toBeGreaterThan(before);
+      expect(await cluster.call(index, "GET", "steps")).toBeNull();
     }
     expect(await cluster.call(0, "CONFIG", "SET", "request-work-limit", "5000")).toBe("OK");
   }

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Redis } from "ioredis";
-import { FERRITE, TestCluster } from "../../e2e/harness/cluster.ts";
+import { FERRITE, TestCluster, type TestClusterOptions } from "../../e2e/harness/cluster.ts";
 import { RespError, type RespValue } from "../../e2e/harness/resp-client.ts";
 import { readContents, type StoredContents } from "../stored-data/contents.ts";
 import { pack } from "../stored-data/pack.ts";
@@ -25,9 +25,10 @@ export class RecordedNodes {
   cluster!: TestCluster;
 
   /** Prepares the nodes without starting them. */
-  static async prepare(count: number): Promise<RecordedNodes> {
+  static async prepare(count: number, options: TestClusterOptions = {}): Promise<RecordedNodes> {
     const nodes = new RecordedNodes();
     nodes.cluster = await TestCluster.prepare({
+      ...options,
       nodes: count,
       // A long election timeout keeps one leader on a busy machine.
       settings: { "log-segment-bytes": "1mb", "election-timeout-ms": "3000" },
@@ -38,8 +39,11 @@ export class RecordedNodes {
   }
 
   /** Starts the nodes, by default all, and waits until they are ready. */
-  async start(indexes: number[] = this.cluster.nodes.map(({ index }) => index)): Promise<void> {
-    for (const index of indexes) this.cluster.spawn(index);
+  async start(
+    indexes: number[] = this.cluster.nodes.map(({ index }) => index),
+    settings: Readonly<Record<string, string>> = {},
+  ): Promise<void> {
+    for (const index of indexes) this.cluster.spawn(index, settings);
     await Promise.all(indexes.map((index) => this.cluster.ready(index)));
   }
 

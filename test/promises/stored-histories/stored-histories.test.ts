@@ -2,9 +2,11 @@
  * Tests that the current version opens data directories that earlier releases left in an unusual state. Each `record-*.ts` in this
  * folder describes and records one such directory.
  */
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { atDepth } from "../../depth.ts";
-import { FERRITE } from "../../e2e/harness/cluster.ts";
+import { FERRITE, type TestClusterOptions } from "../../e2e/harness/cluster.ts";
 import { runProgram } from "../../e2e/harness/program.ts";
 import { RELEASE_LEVELS } from "../releases/released-program.ts";
 import { contentsAt, type StoredContents } from "../stored-data/contents.ts";
@@ -15,8 +17,12 @@ import { pathOf, readRecording, RecordedNodes, UNCOMMITTED_KEY } from "./recordi
 /** The tests poll, because some work happens only shortly after the start, such as the removal of expired hash fields. */
 const SETTLED = { timeout: 100_000, interval: 200 };
 
-async function prepared(count: number, archive?: string): Promise<RecordedNodes> {
-  const nodes = await RecordedNodes.prepare(count);
+async function prepared(
+  count: number,
+  archive?: string,
+  options?: TestClusterOptions,
+): Promise<RecordedNodes> {
+  const nodes = await RecordedNodes.prepare(count, options);
   onTestFinished(() => nodes.close());
   if (archive !== undefined) unpack(pathOf(`${archive}.tar.gz`), nodes.folder);
   return nodes;
@@ -67,6 +73,59 @@ it.each(atDepth(["efd6799"], ["3a89860", "1e3d5e2", "efd6799"]))(
       .toContain("equal");
   },
 );
+
+it("a killed cluster of release 0.4.0 with cold pages, rolled-back scripts and a running import opens with its contents, from the log and from snapshots", async () => {
+  const { contents } = readRecording("killed-cluster-fcab50c");
+  expect(Object.keys(contents.keys)).not.toContain("never stored");
+  expect(contents.keys).toMatchObject({
+    summary: { value: ["1", "100", "100", "100", "1", "2", "200", "200", "200", "1"] },
+    imported: { value: "2" },
+    revived: { value: "value", expiresAtMs: -1 },
+  });
+  const nodes = await prepared(3, "killed-cluster-fcab50c");
+  const { cluster } = nodes;
+  // This setting counts as an edit only if the node has read its `applied-config.json`.
+  await nodes.start([0, 1, 2], { "set-max-intset-entries": "77" });
+  await cluster.newestLevel();
+  await cluster.caughtUp();
+  for (const { index } of cluster.nodes) {
+    expect(await nodes.contents(index)).toEqual(contents);
+    const coldBytes = Number((await cluster.info(index, "tiering")).get("tiering_cold_bytes"));
+    expect(coldBytes).toBeGreaterThan(40_000);
+  }
+  expect(await nodes.run("CONFIG", "GET", "set-max-intset-entries")).toContain("77");
+  expect(await cluster.stateOutcome(0)).toBe("equal");
+});
+
+it("a standby that release 0.4.0 promoted keeps its data and stops a former voter, and a superseded voter refuses to start", async () => {
+  const nodes = await prepared(4, "promoted-standby-fcab50c", { founders: 2 });
+  const { cluster } = nodes;
+  const [superseded, unaware, ...promoted] = cluster.nodes;
+  cluster.spawn(superseded.index, { region: "east" });
+  await cluster.says(superseded.index, "has been promoted in place of");
+  expect(await cluster.ended(superseded.index)).not.toBe(0);
+
+  // The former voters have other ports than in the recording.
+  for (const { dataDir } of promoted) {
+    const path = join(dataDir, "promoted.json");
+    const stored = JSON.parse(readFileSync(path, "utf8"));
+    for (const member of stored.members) {
+      const { host, peerPort } = cluster.nodes.find(({ name }) => name === member.name)!;
+      member.peerAddress = `${host}:${peerPort}`;
+    }
+    writeFileSync(path, JSON.stringify(stored));
+  }
+  const peers = promoted.map(({ name, host, peerPort }) => `${name}=${host}:${peerPort}`).join();
+  await nodes.start([2, 3], { region: "west", peers });
+  for (const { index } of promoted) {
+    expect(await cluster.call(index, "MGET", "before", "after")).toEqual([
+      "the promotion",
+      "the promotion",
+    ]);
+  }
+  cluster.spawn(unaware.index, { region: "east" });
+  await cluster.says(unaware.index, "has been promoted in place of");
+});
 
 it("a data directory that every release has used in turn opens with all its contents", async () => {
   const { contents } = readRecording("every-release");

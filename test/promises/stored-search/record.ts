@@ -1,6 +1,6 @@
 /**
- * Records a node's search indexes in its snapshot and in its log: `1e3d5e2.tar.gz` as release 0.2.0 writes them, and `efd6799.tar.gz`
- * after release 0.3.0 has continued on that data. It needs GNU tar.
+ * Records a node's search indexes in its snapshot and in its log: `1e3d5e2.tar.gz` as release 0.2.0 writes them, and the other files
+ * after each later release has continued on that data. It needs GNU tar.
  *
  *     node --conditions=@ferrite/source test/promises/stored-search/record.ts
  */
@@ -33,6 +33,11 @@ try {
     `FT.ALTER ${index} SCHEMA ADD at GEO`,
     `FT.CREATE new-${index} ${SCHEMA} at GEO`,
     `FT.ALIASADD alias-${index} new-${index}`,
+  ]);
+  await record("fcab50c", (index) => [
+    `FT.CREATE newer-${index} ${SCHEMA}`,
+    `FT.ALTER newer-${index} SCHEMA ADD at GEO`,
+    `FT.ALIASUPDATE alias-${index} newer-${index}`,
   ]);
 } finally {
   rmSync(folder, { recursive: true, force: true });

@@ -54,14 +54,20 @@ it("a search index of release 0.2.0 keeps its old query dialect, stemming and re
   });
 });
 
-it("search indexes and aliases that release 0.3.0 altered or created keep their fields and their search behaviour", async () => {
-  await withNode(FERRITE, unpacked("efd6799"), async (_ask, client) => {
-    for (const index of INDEXES) {
-      expect(await behaviourOf(client, index)).toEqual(LEGACY);
-      expect(await behaviourOf(client, `alias-${index}`)).toEqual(CURRENT);
-      for (const name of [index, `new-${index}`]) {
-        expect(await search(client, name, NEARBY)).toEqual([1, "doc:1"]);
+it.each([
+  ["0.3.0", "efd6799"],
+  ["0.4.0", "fcab50c"],
+])(
+  "search indexes and aliases that release %s altered or created keep their fields and their search behaviour",
+  async (_release, commit) => {
+    await withNode(FERRITE, unpacked(commit), async (_ask, client) => {
+      for (const index of INDEXES) {
+        expect(await behaviourOf(client, index)).toEqual(LEGACY);
+        expect(await behaviourOf(client, `alias-${index}`)).toEqual(CURRENT);
+        for (const name of [index, `new-${index}`, `alias-${index}`]) {
+          expect(await search(client, name, NEARBY)).toEqual([1, "doc:1"]);
+        }
       }
-    }
-  });
-});
+    });
+  },
+);

@@ -2,27 +2,27 @@
  * Records a node with cold values as `COMMIT.tar.gz`. Its snapshot has stubs, sealed segments and an open one, and its log has
  * entries that move and compact values. It needs GNU tar.
  *
- *     node --conditions=@ferrite/source test/promises/stored-tiering/record.ts COMMIT [PROGRAM]
+ *     node --conditions=@ferrite/source test/promises/stored-tiering/record.ts COMMIT [pages]
  *
- * PROGRAM is the absolute path of that commit's program (default: this checkout's). With the name `cold-pages` in place of a
- * commit, the values are collections with pages.
+ * With `pages`, the values are collections with pages, and the file is `COMMIT-pages.tar.gz`.
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { LEVEL_0_3, LEVEL_0_4 } from "../../../packages/node/src/engine/feature-level.ts";
-import { FERRITE, until } from "../../e2e/harness/cluster.ts";
+import { until } from "../../e2e/harness/cluster.ts";
+import { RELEASE_LEVELS, releasedProgram } from "../releases/released-program.ts";
 import { pack } from "../stored-data/pack.ts";
 import { reachLevel, withNode } from "../stored-search/sample.ts";
 import { isDeleted, KEY_COUNT, pagedSampleOf, sampleOf } from "./sample.ts";
 
-const [name = "", program = FERRITE] = process.argv.slice(2);
-if (!/^[\w.-]+$/.test(name)) throw new Error("name the commit: record.ts COMMIT [PROGRAM]");
-const hasPages = name === "cold-pages";
+const [commit = "", kind] = process.argv.slice(2);
+if (!(commit in RELEASE_LEVELS)) throw new Error("name a release: record.ts COMMIT [pages]");
+const hasPages = kind === "pages";
+const name = hasPages ? `${commit}-pages` : commit;
 const folder = mkdtempSync(join(tmpdir(), "ferrite-record-"));
 try {
-  await withNode(program, folder, async (ask) => {
-    await reachLevel(ask, hasPages ? LEVEL_0_4 : LEVEL_0_3);
+  await withNode(releasedProgram(commit), folder, async (ask) => {
+    await reachLevel(ask, RELEASE_LEVELS[commit]);
     await ask(`CONFIG SET maxmemory ${hasPages ? "600kb" : "256kb"} maxdisk 1gb`);
     for (let key = 0; key < KEY_COUNT; key++) {
       await ask((hasPages ? pagedSampleOf : sampleOf)(key)[0]);

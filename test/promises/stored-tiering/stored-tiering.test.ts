@@ -9,7 +9,8 @@ import { isDeleted, KEY_COUNT, pagedSampleOf, sampleOf } from "./sample.ts";
 
 it.each([
   ["values that release 0.3.0 moved to disk", "efd6799", sampleOf],
-  ["collections that are stored on disk in several parts", "cold-pages", pagedSampleOf],
+  ["values that release 0.4.0 moved to disk", "fcab50c", sampleOf],
+  ["collections that release 0.4.0 moved to disk in pages", "fcab50c-pages", pagedSampleOf],
 ])("the current version reads %s, also after a restart", async (_title, name, sample) => {
   const folder = mkdtempSync(join(tmpdir(), "ferrite-stored-tiering-"));
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
