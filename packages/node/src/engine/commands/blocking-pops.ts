@@ -38,7 +38,7 @@ export function collectionAt(context: KeyContext, index: number, type: ValueType
 /** BLPOP, BZPOPMIN and their mirror commands: `key [key ...] timeout` */
 export function popFromKeysOrWait(context: WriteContext, { type, queue }: Popped, pop: Pop): void {
   const { argv, reply } = context;
-  const timeout = secondsArgument(argv, argv.count - 1);
+  const timeout = secondsArgument(argv, argv.count - 1, context.featureLevel);
   if (typeof timeout === "string") return reply.error(timeout);
   popOrWait(context, type, { first: 1, count: argv.count - 2, queue }, pop);
 }
@@ -112,7 +112,7 @@ export function multiPopOrWait(context: WriteContext, popped: Popped): void {
   const { argv, reply } = context;
   const request = parseMultiPop(argv, 2, popped);
   if (typeof request === "string") return reply.error(request);
-  const timeout = secondsArgument(argv, 1);
+  const timeout = secondsArgument(argv, 1, context.featureLevel);
   if (typeof timeout === "string") return reply.error(timeout);
   const place = { first: 3, count: request.keyCount, queue: popped.queue };
   popOrWait(context, popped.type, place, popSeveral(popped, request));

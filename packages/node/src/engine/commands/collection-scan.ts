@@ -39,7 +39,7 @@ export type ScanElements = (
 
 /** Runs a scan of the collection at argument 1, and writes the reply. */
 export function scanCollection(context: KeyContext, type: ValueType, scan: ScanElements): void {
-  const { argv, reply, budget } = context;
+  const { reply, budget } = context;
   const cursor = parseCursor(context, 2);
   if (cursor === null) return reply.error(INVALID_CURSOR);
   const ref = findOfTypeToRead(context, 1, type);
@@ -47,7 +47,7 @@ export function scanCollection(context: KeyContext, type: ValueType, scan: ScanE
   const found = new ByteStrings(EXPECTED_STRINGS);
   let next = 0;
   if (ref !== 0) {
-    const options = parseScanOptions(argv, 3, extraOption(context, type));
+    const options = parseScanOptions(context, 3, extraOption(context, type));
     if (typeof options === "string") return reply.error(options);
     const { count, glob, noValues } = options;
     next = scan(ref, { cursor: Number(cursor), count }, (buffer, start, end, value) => {

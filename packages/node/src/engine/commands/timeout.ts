@@ -3,17 +3,19 @@ import type { Argv } from "../resp/argv.ts";
 import { parseDouble } from "./arguments/double.ts";
 import { parseInteger } from "./arguments/integer.ts";
 import { readExtended } from "./string/extended-float-text.ts";
+import { hasRedis88Texts } from "../replay/level-rules.ts";
 
 const NEGATIVE = "ERR timeout is negative";
 /** From this value on, a timeout overflows in Redis. */
 const MILLISECONDS_END = 2 ** 63;
 
 /** Parses argument `index` as seconds. Returns ms, Infinity for no timeout, or an error text. */
-export function secondsArgument(argv: Argv, index: number): number | string {
+export function secondsArgument(argv: Argv, index: number, featureLevel?: number): number | string {
   const seconds = readSeconds(argv, index);
   if (seconds === null) return "ERR timeout is not a float or out of range";
   const milliseconds = Math.ceil(seconds * 1000);
-  if (milliseconds >= MILLISECONDS_END) return "ERR timeout is out of range";
+  if (milliseconds >= MILLISECONDS_END)
+    return hasRedis88Texts(featureLevel) ? "ERR timeout is out of range" : NEGATIVE;
   if (milliseconds < 0) return NEGATIVE;
   return milliseconds === 0 ? Infinity : milliseconds;
 }

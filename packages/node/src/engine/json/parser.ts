@@ -68,13 +68,24 @@ const ESCAPES: Readonly<Record<string, string>> = {
   t: "\t",
 };
 
-/** @throws JsonError */
-export function parseJson(bytes: Uint8Array, charge: Charge = NO_CHARGE): JsonValue {
+/**
+ * Without `explainsErrors`, a byte order mark or a trailing comma is reported like any other unexpected byte.
+ * @throws JsonError
+ */
+export function parseJson(
+  bytes: Uint8Array,
+  charge: Charge = NO_CHARGE,
+  explainsErrors = true,
+): JsonValue {
   if (bytes.length > DOCUMENT_BYTES_MAX) throw new JsonError(TOO_LARGE);
   charge(8 + (2 * bytes.length) / BYTES_PER_STEP, 2 * bytes.length);
-  if (startsWithByteOrderMark(bytes)) throw new JsonError(HAS_MARK);
+  if (explainsErrors && startsWithByteOrderMark(bytes)) throw new JsonError(HAS_MARK);
   if (!isUtf8(bytes)) throw new JsonError(NOT_UTF_8);
-  return new Parser(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), charge).document();
+  return new Parser(
+    Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length),
+    charge,
+    explainsErrors,
+  ).document();
 }
 
 /** Decodes the escape sequence whose backslash is at `at`. Returns its UTF-8 and its length in `text`, or null if it is invalid. */
@@ -106,14 +117,16 @@ class Parser {
   readonly #bytes: Buffer;
   readonly #text: string;
   readonly #charge: Charge;
+  readonly #explainsErrors: boolean;
   #at = 0;
   /** The digits of the current number as an integer. */
   #mantissa = 0;
 
-  constructor(bytes: Buffer, charge: Charge) {
+  constructor(bytes: Buffer, charge: Charge, explainsErrors: boolean) {
     this.#bytes = bytes;
     this.#text = bytes.toString("latin1");
     this.#charge = charge;
+    this.#explainsErrors = explainsErrors;
   }
 
   document(): JsonValue {
@@ -137,7 +150,7 @@ class Parser {
     if (this.#takeWord("true")) return true;
     if (this.#takeWord("false")) return false;
     if (this.#takeWord("null")) return null;
-    if (isElement && byte === CLOSE_ARRAY) this.#fail("trailing comma");
+    if (isElement && byte === CLOSE_ARRAY && this.#explainsErrors) this.#fail("trailing comma");
     return this.#fail(byte === END ? "EOF while parsing a value" : "expected value");
   }
 
@@ -177,7 +190,7 @@ class Parser {
     if (this.#take(CLOSE_OBJECT)) return members;
     do {
       const byte = this.#skipSpace();
-      if (byte === CLOSE_OBJECT) this.#fail("trailing comma");
+      if (byte === CLOSE_OBJECT && this.#explainsErrors) this.#fail("trailing comma");
       if (byte !== QUOTE) this.#fail("key must be a string");
       this.#charge(8, 96);
       const name = this.#string();

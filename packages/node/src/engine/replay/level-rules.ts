@@ -1,7 +1,8 @@
 /**
  * The rules of apply that have changed between releases. Clients write only from `RELEASED_LEVEL` on, so the
- * rules of lower levels matter only while an old log is replayed. A rule belongs here only if that log would otherwise store
- * other data. Old replies and messages are not reproduced.
+ * rules of lower levels matter only while an old log is replayed. Those of `RELEASED_LEVEL` also hold during a rolling upgrade.
+ * A rule belongs here only if an old log would otherwise store other data. That includes every reply that a script can see,
+ * because the script can store it.
  *
  * Two more parts serve replay: a script finds no command whose `needsLevel` is above the level of its entry, and
  * `state-machine/scripts/legacy-charges.ts` has the costs of scripts without a budget.
@@ -49,8 +50,8 @@ export const hasBudget: Rule = (level) => level >= LEVEL_0_2;
  */
 export const hasRedis8Options: Rule = (level) => level >= LEVEL_0_2;
 
-/** A consumer group's `entries-read` accounts for entries that were deleted before the group read them. */
-export const countsSkippedEntries: Rule = (level) => level >= LEVEL_0_2;
+/** A consumer group's `entries-read` and `lag` account for entries that were deleted before the group read them. */
+export const countsSkippedEntries: ReplyRule = (level = FEATURE_LEVEL_MAX) => level >= LEVEL_0_2;
 
 /** FLUSHDB ASYNC frees its keys later, which decides when memory is available again. */
 export const flushesLazily: Rule = (level) => level >= LEVEL_0_2;
@@ -65,6 +66,9 @@ export const chargesScriptsEqually: Rule = (level) => level >= LEVEL_0_3;
 
 /** An edit of JSON arrays reaches the nested arrays that it has moved. */
 export const followsMovedArrays: Rule = (level) => level >= LEVEL_0_3;
+
+/** Errors name a trailing comma or a byte order mark in a JSON text. */
+export const explainsJsonErrors: ReplyRule = (level = FEATURE_LEVEL_MAX) => level >= LEVEL_0_3;
 
 /** The state of a shard has epochs, the status of groups, repairs and a copy of the shared settings. */
 export const hasShardRepair: Rule = (level) => level >= LEVEL_0_3;
@@ -122,7 +126,33 @@ export const keepsSharedIndexes: Rule = (level) => level >= LEVEL_0_4;
 /** A shard that gets slots without a move skips the fencing tokens that their former owner may have issued. */
 export const skipsLostTokens: Rule = (level) => level >= LEVEL_0_4;
 
+/**
+ * The texts of Redis 8.8 for ACL denials, huge timeouts, misplaced options of ZRANK and SCAN, `redis.log`, `redis.set_repl`
+ * and HELP. Before, they were those of Redis 7.0.
+ */
+export const hasRedis88Texts: ReplyRule = (level = FEATURE_LEVEL_MAX) => level >= LEVEL_0_4;
+
 // Until release 0.3.0.
 
 /** A script is stopped after the steps of the former setting `lua-step-limit`. */
 export const obeysStepLimit: Rule = (level) => level < LEVEL_0_4;
+
+/**
+ * Commands that accept more numbers of arguments since a release. A script gets the error for a wrong number before any other, so
+ * this includes commands that scripts may not call.
+ */
+const FORMER_ARITIES: ReadonlyMap<string, { readonly before: number; readonly arity: number }> =
+  new Map([
+    ["command|getkeys", { before: LEVEL_0_4, arity: -4 }],
+    ["command|getkeysandflags", { before: LEVEL_0_4, arity: -4 }],
+    ["ferrite.backup|stored", { before: LEVEL_0_4, arity: 3 }],
+  ]);
+
+/** The arity that scripts see at this feature level. */
+export function arityAt(
+  level: number,
+  command: { readonly name: string; readonly arity: number },
+): number {
+  const former = FORMER_ARITIES.get(command.name);
+  return former !== undefined && level < former.before ? former.arity : command.arity;
+}

@@ -24,16 +24,23 @@ export interface OlderRedis {
   readonly hidesReleasedCount: true;
   /** Scripts may not pass BLOCK to XREAD and XREADGROUP. */
   readonly refusesBlockInScripts: boolean;
+  /** XREADGROUP treats `+` as an invalid ID, instead of explaining that it is meaningless. */
+  readonly lacksLastEntryId: boolean;
+  /** The error of XREAD or XREADGROUP for unequal numbers of keys and IDs, where it differs from today's. */
+  readonly unbalancedTexts: { readonly xread?: string; readonly xreadgroup?: string };
   /** Scripts have no table `os`. */
   readonly lacksOsLibrary: boolean;
   /**
    * Arguments are parsed as in 7.0, whatever the mark: SORT weights and scan cursors may be empty, LREM and LPOS accept
-   * -2^63, BITCOUNT and BITPOS ignore the range of a missing key, the condition of HEXPIRE has a fixed position,
+   * -2^63, BITCOUNT and BITPOS ignore the range of a missing key, BITCOUNT ignores the unit of a reversed negative range,
+   * the condition and the fields of HEXPIRE have fixed positions,
    * REDUCE of VADD may add dimensions, and `redis.acl_check_cmd` accepts any number of arguments.
    */
   readonly hasOlderParsers: true;
   /** Scripts lack `server`, `redis.abort` and `cjson.decode_array_with_array_mt`, whatever the mark. */
   readonly lacksNewerLua: true;
+  /** The reply of OBJECT REFCOUNT for this integer, or for NaN if the value is none. Small integers counted as shared, whatever the mark. */
+  referenceCount(integer: number): number;
 }
 
 /** A mark is major * 100 + minor. A record without a mark follows 7.0. */
@@ -50,12 +57,31 @@ function olderRedis(mark: number): OlderRedis {
     acceptsAnyEntriesRead: mark < 802,
     hidesIdempotency: mark < 806,
     refusesBlockInScripts: mark < 702,
+    lacksLastEntryId: mark < 704,
+    unbalancedTexts: unbalancedTexts(mark),
     lacksOsLibrary: mark < 704,
     hidesReleasedCount: true,
     hasOlderParsers: true,
     lacksNewerLua: true,
+    referenceCount: (integer) => (integer >= 0 && integer < 10_000 ? 2 ** 31 - 1 : 1),
   };
 }
+
+function unbalancedTexts(mark: number): OlderRedis["unbalancedTexts"] {
+  const rest = "list of streams: for each stream key an ID or '$' must be specified.";
+  const ofBoth = `ERR Unbalanced XREAD ${rest}`;
+  if (mark < 702) return { xread: ofBoth, xreadgroup: ofBoth };
+  return mark < 800 ? { xread: `ERR Unbalanced 'xread' ${rest}` } : {};
+}
+
+/** The errors with which these releases denied a script's command, whatever the mark. */
+export const OLDER_SCRIPT_DENIALS = {
+  command: "ERR The user executing the script can't run this command or subcommand",
+  key: "ERR The user executing the script can't access at least one of the keys mentioned in the command arguments",
+  channel:
+    "ERR The user executing the script can't publish to the channel mentioned in the command",
+  database: "ERR The user executing the script has no permission to access the database",
+} as const;
 
 const UNMARKED_REDIS: OlderRedis = olderRedis(NO_VERSION_MARK);
 

@@ -131,7 +131,7 @@ it("XREADGROUP CLAIM returns the entries that have been idle longest, then new e
 
 it.each([
   ["'BLPOP', 'q', 0", "not allowed from script"],
-  ["'BLMPOP', 0, 1, 'q', 'LEFT'", "not allowed from script"],
+  ["'BLMPOP', 0, 1, 'q', 'LEFT'", "not allowed with BLOCK option from scripts"],
   ["'XREADGROUP', 'GROUP', 'g', 'c', 'BLOCK', 1, 'CLAIM', 1, 'STREAMS', 's', '>'", "syntax error"],
 ])("Below feature level 10, a script that calls %s fails", (words, error) => {
   const old = new KeyspaceClient();

@@ -4,6 +4,7 @@ import type { Argv } from "../../resp/argv.ts";
 import type { OlderRedis } from "../../replay/older-redis.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "./integer.ts";
+import { hasRedis88Texts } from "../../replay/level-rules.ts";
 
 export const INVALID_CURSOR = "ERR invalid cursor";
 const COUNT_DEFAULT = 10;
@@ -22,7 +23,7 @@ export type ScanExtra = "type" | "noValues" | "noScores";
 
 /** Returns the options from argument `first` on, or an error text. */
 export function parseScanOptions(
-  argv: Argv,
+  { argv, featureLevel }: { readonly argv: Argv; readonly featureLevel?: number },
   first: number,
   also?: ScanExtra,
 ): ScanOptions | string {
@@ -36,7 +37,8 @@ export function parseScanOptions(
       index--;
       continue;
     }
-    if (argv.isWord(index, "NOVALUES")) return "ERR NOVALUES option can only be used in HSCAN";
+    if (argv.isWord(index, "NOVALUES") && hasRedis88Texts(featureLevel))
+      return "ERR NOVALUES option can only be used in HSCAN";
     const value = index + 1;
     if (value >= argv.count) return SYNTAX_ERROR;
     if (argv.isWord(index, "COUNT")) {

@@ -20,8 +20,8 @@ export const bitcount: ReadCommand = read("bitcount", "bitmap", {
   history: [["7.0.0", "Added the `BIT` and `BYTE` range units."]],
   cost: bitScanCost(2),
   run(context) {
-    const { argv, keyspace, olderRedis, reply } = context;
-    const span = readCountedSpan(argv);
+    const { keyspace, olderRedis, reply } = context;
+    const span = readCountedSpan(context);
     if (typeof span === "string" && !olderRedis?.hasOlderParsers) return reply.error(span);
     const ref = findStringToRead(context, 1);
     if (ref === NOT_A_STRING) return;
@@ -40,14 +40,16 @@ export const bitcount: ReadCommand = read("bitcount", "bitmap", {
 });
 
 /** Returns the range, or an error text. */
-function readCountedSpan(argv: Argv): Span | string {
+function readCountedSpan({ argv, olderRedis }: KeyContext): Span | string {
   if (argv.count === 2) return { first: 0, last: -1, inBits: false };
   if (argv.count === 3 || argv.count > 5) return SYNTAX_ERROR;
   const first = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
   const last = parseInteger(argv.buffer, argv.starts[3], argv.ends[3]);
   if (first === null || last === null) return NOT_AN_INTEGER;
   const inBits = argv.count === 5 && argv.isWord(4, "BIT");
-  if (argv.count === 5 && !inBits && !argv.isWord(4, "BYTE")) return SYNTAX_ERROR;
+  const isUnknownUnit = argv.count === 5 && !inBits && !argv.isWord(4, "BYTE");
+  if (isUnknownUnit && !(olderRedis?.hasOlderParsers && last < first && first < 0))
+    return SYNTAX_ERROR;
   return { first, last, inBits };
 }
 

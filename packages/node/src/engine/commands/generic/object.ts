@@ -5,6 +5,8 @@ import type { ContainerCommand, ReadCommand } from "../command.ts";
 import { findKeyUntouched } from "../lookup.ts";
 import { replyHelp } from "../registry/help.ts";
 import { VALUE_TYPES } from "../value-types.ts";
+import type { KeyspaceApi } from "@ferrite/storage";
+import { parseSmallInteger } from "../arguments/integer.ts";
 
 const INSPECTION = {
   group: "generic",
@@ -77,10 +79,19 @@ const objectRefcount: ReadCommand = read("object|refcount", INSPECTION, {
   since: "2.2.3",
   cost: basicCost,
   run(context) {
-    if (findKeyUntouched(context, 2) === 0) context.reply.nullBulk();
-    else context.reply.integer(1);
+    const { keyspace, olderRedis, reply } = context;
+    const ref = findKeyUntouched(context, 2);
+    if (ref === 0) reply.nullBulk();
+    else reply.integer(olderRedis?.referenceCount(integerOf(keyspace, ref)) ?? 1);
   },
 });
+
+/** NaN for any other value. */
+function integerOf(keyspace: KeyspaceApi, ref: number): number {
+  if (!keyspace.isInteger(ref)) return NaN;
+  const start = keyspace.valueStart(ref);
+  return parseSmallInteger(keyspace.valueBuffer(ref), start, start + keyspace.valueLength(ref));
+}
 
 const objectHelp: ReadCommand = read("object|help", "generic", {
   summary: "Returns help text for the subcommands",

@@ -80,10 +80,10 @@ export const scan: ReadCommand = read("scan", "generic", {
   tips: ["nondeterministic_output", "request_policy:special", "response_policy:special"],
   cost: scanCost,
   run(context) {
-    const { argv, keyspace, nowMs, reply } = context;
+    const { keyspace, nowMs, reply } = context;
     const cursor = parseCursor(context, 1);
     if (cursor === null) return reply.error(INVALID_CURSOR);
-    const options = parseScanOptions(argv, 2, "type");
+    const options = parseScanOptions(context, 2, "type");
     if (typeof options === "string") return reply.error(options);
     const { count, glob, type } = options;
     const found: EntryRef[] = [];

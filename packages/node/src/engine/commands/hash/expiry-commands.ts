@@ -14,13 +14,14 @@ import {
   FIELDS,
   forEachNamedField,
   NO_EXPIRY,
+  readNamedFields,
   DEADLINE_MS_MAX,
   type NamedFields,
 } from "./named-fields.ts";
 import { openHashToWrite, openHashToRead } from "./open-hash.ts";
 import type { ExpiryForm } from "../arguments/expire-time.ts";
 import type { Argv } from "../../resp/argv.ts";
-import { invalidExpireTime, NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
+import { invalidExpireTime, NOT_AN_INTEGER } from "../error-texts.ts";
 import { parseInteger, parseSmallInteger } from "../arguments/integer.ts";
 import { quotable } from "../registry/refusal.ts";
 import { reportElementRemoval } from "../removal-events.ts";
@@ -34,6 +35,7 @@ const CONDITIONS = ["NX", "XX", "GT", "LT"] as const;
 type Condition = (typeof CONDITIONS)[number];
 
 const QUOTED_BYTES_MAX = 1024;
+const WRONG_COUNT = "ERR Parameter `numFields` should be greater than 0";
 
 const field = new ArgumentRange();
 
@@ -45,7 +47,10 @@ function expireFields(context: WriteContext, form: ExpiryForm, commandName: stri
   const deadlineMs = readDeadline(argv, form, nowMs);
   if (typeof deadlineMs === "string")
     return reply.error(deadlineMs === "" ? invalidExpireTime(commandName) : deadlineMs);
-  const options = readOptions(context);
+  const options = context.olderRedis?.hasOlderParsers
+    ? readFixedOptions(context)
+    : readOptions(argv);
+  if (options === null) return;
   if (typeof options === "string") return reply.error(options);
   const { condition, fields } = options;
   let changed = 0;
@@ -70,18 +75,26 @@ function expireFields(context: WriteContext, form: ExpiryForm, commandName: stri
   else if (changed > 0) context.changed(1, KeyEvent.Hash, "hexpire");
 }
 
+interface Options {
+  readonly condition: Condition | undefined;
+  readonly fields: NamedFields;
+}
+
+/** Parses an optional condition and then the fields, as the releases before 0.4.0 did. Returns null after an error reply. */
+function readFixedOptions(context: WriteContext): Options | null {
+  const condition = CONDITIONS.find((word) => context.argv.isWord(3, word));
+  const fields = readNamedFields(context, condition === undefined ? 3 : 4, WRONG_COUNT);
+  return fields === null ? null : { condition, fields };
+}
+
 /** Parses the condition and the fields, which may come in either order. Returns an error text if they are invalid. */
-function readOptions({
-  argv,
-  olderRedis,
-}: WriteContext): { condition: Condition | undefined; fields: NamedFields } | string {
+function readOptions(argv: Argv): Options | string {
   let chosen: Condition | undefined;
   let hasSeveral = false;
   let fields: NamedFields | null = null;
   for (let index = 3; index < argv.count; index++) {
     const condition = CONDITIONS.find((word) => argv.isWord(index, word));
     if (condition !== undefined) {
-      if (index > 3 && olderRedis?.hasOlderParsers) return SYNTAX_ERROR;
       chosen ??= condition;
       hasSeveral ||= condition !== chosen;
       continue;
@@ -92,8 +105,7 @@ function readOptions({
     const start = index + 2;
     if (start >= argv.count) return "ERR FIELDS requires at least numfields and one field argument";
     const count = parseSmallInteger(argv.buffer, argv.starts[index + 1], argv.ends[index + 1]);
-    if (!(count >= 1 && count < 2 ** 31))
-      return "ERR Parameter `numFields` should be greater than 0";
+    if (!(count >= 1 && count < 2 ** 31)) return WRONG_COUNT;
     if (start + count > argv.count) return "ERR wrong number of arguments";
     fields = { start, end: start + count };
     index = fields.end - 1;

@@ -37,14 +37,19 @@ export function forEachNamedField(
   }
 }
 
-/** Parses the fields after the key. Returns null after an error reply. */
-export function readNamedFields({ argv, reply }: KeyContext): NamedFields | null {
-  if (!argv.isWord(2, "FIELDS"))
+/** Parses the fields that end the request, by default those after the key. Returns null after an error reply. */
+export function readNamedFields(
+  { argv, reply }: KeyContext,
+  keywordAt = 2,
+  wrongCount: string = WRONG_COUNT,
+): NamedFields | null {
+  if (!argv.isWord(keywordAt, "FIELDS"))
     return refused(reply, "ERR Mandatory argument FIELDS is missing or not at the right position");
-  const count = parseInteger(argv.buffer, argv.starts[3], argv.ends[3]);
-  if (count === null || count < 1) reply.error(WRONG_COUNT);
-  else if (Number(count) !== argv.count - 4) {
+  const start = keywordAt + 2;
+  const count = parseInteger(argv.buffer, argv.starts[start - 1], argv.ends[start - 1]);
+  if (count === null || count < 1) reply.error(wrongCount);
+  else if (Number(count) !== argv.count - start) {
     reply.error("ERR The `numfields` parameter must match the number of arguments");
-  } else return { start: 4, end: argv.count };
+  } else return { start, end: argv.count };
   return null;
 }

@@ -21,7 +21,7 @@ import {
 } from "../../json/limits.ts";
 import { TOO_LARGE } from "../../json/parser.ts";
 import { findPart, type DocumentPart } from "../../json/part.ts";
-import { parsesJsonParts } from "../../replay/level-rules.ts";
+import { explainsJsonErrors, parsesJsonParts } from "../../replay/level-rules.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import type { KeyContext, WriteContext } from "../command.ts";
@@ -96,7 +96,7 @@ export class JsonRequest<Context extends KeyContext = KeyContext> {
   }
 
   parse(text: Buffer): JsonValue {
-    return parseJson(text, this.charge);
+    return parseJson(text, this.charge, explainsJsonErrors(this.context.featureLevel));
   }
 
   /** The values that the path selects in a stored document. */

@@ -68,7 +68,7 @@ function move(context: WriteContext, source: EntryRef, from: ListSide, to: ListS
  */
 function moveOrWait(context: WriteContext, from: ListSide, to: ListSide, timeoutAt: number): void {
   const { argv, line, reply } = context;
-  const timeout = secondsArgument(argv, timeoutAt);
+  const timeout = secondsArgument(argv, timeoutAt, context.featureLevel);
   if (typeof timeout === "string") return reply.error(timeout);
   const source = findOfType(context, 1, ValueType.List);
   if (source === OTHER_TYPE) return;

@@ -2,10 +2,11 @@
 import type { Reply } from "../../resp/reply.ts";
 import type { EdgeCommand, CommandFacts } from "../command.ts";
 import { stateless } from "../builders.ts";
+import { hasRedis88Texts } from "../../replay/level-rules.ts";
 
 /** `lines` has each subcommand in capitals, followed by its indented description. */
 export function replyHelp(
-  { reply }: { readonly reply: Reply },
+  { reply, featureLevel }: { readonly reply: Reply; readonly featureLevel?: number },
   container: string,
   lines: readonly string[],
 ): void {
@@ -13,7 +14,7 @@ export function replyHelp(
   reply.simple(`${container} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:`);
   for (const line of lines) reply.simple(line);
   reply.simple("HELP");
-  reply.simple("    Print this help.");
+  reply.simple(hasRedis88Texts(featureLevel) ? "    Print this help." : "    Prints this help.");
 }
 
 /** The HELP subcommand of a container. */

@@ -8,7 +8,9 @@ export function isForScripts(
   featureLevel: number = FEATURE_LEVEL_MAX,
 ): command is Exclude<RunnableCommand, TransactionCommand> {
   if (command.flags.includes("noscript")) return false;
-  if (!hasRedis8Options(featureLevel) && isBlockingPop(command)) return false;
+  // Release 0.1.0 refused BLMPOP and BZMPOP only after it had parsed their timeout.
+  if (!hasRedis8Options(featureLevel) && isBlockingPop(command) && !command.name.endsWith("mpop"))
+    return false;
   if (command.isNodeSpecific === true) return false;
   if (command.kind === "edge") return command.runInScript !== undefined;
   return command.kind !== "transaction";

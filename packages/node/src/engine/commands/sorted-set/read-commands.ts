@@ -12,14 +12,17 @@ import { findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { drawRanks, randomRank, readRandomCount } from "../random-ranks.ts";
 import { wrongArityText } from "../registry/refusal.ts";
 import { memberForm, replyMember, replyMembers } from "./member-reply.ts";
+import { hasRedis88Texts } from "../../replay/level-rules.ts";
 
 /** ZRANK and ZREVRANK. */
 function replyRank(context: KeyContext, command: ReadCommand): void {
   const { argv, keyspace, reply } = context;
   const { sortedSets } = keyspace;
   const withScore = argv.count === 4 && argv.isWord(3, "WITHSCORE");
-  if (argv.count > 4) return reply.error(wrongArityText(command));
-  if (argv.count === 4 && !withScore) return reply.error(SYNTAX_ERROR);
+  if (argv.count > 3 && !withScore) {
+    const isUnknownOption = argv.count === 4 && hasRedis88Texts(context.featureLevel);
+    return reply.error(isUnknownOption ? SYNTAX_ERROR : wrongArityText(command));
+  }
   const ref = findOfTypeToRead(context, 1, ValueType.SortedSet);
   if (ref === OTHER_TYPE) return;
   const score = ref === 0 ? NaN : sortedSets.find(ref, argv.buffer, argv.starts[2], argv.ends[2]);

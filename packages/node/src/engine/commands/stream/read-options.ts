@@ -26,7 +26,11 @@ export interface ReadOptions {
 export function readOptions(context: KeyContext, isGroup: boolean): ReadOptions | null {
   const options = parseReadOptions(context.argv, isGroup, context.featureLevel);
   if (typeof options !== "string") return options;
-  return refused(context.reply, options);
+  const olderText = context.olderRedis?.unbalancedTexts[isGroup ? "xreadgroup" : "xread"];
+  return refused(
+    context.reply,
+    options === unbalancedText(isGroup) ? (olderText ?? options) : options,
+  );
 }
 
 function unbalancedText(isGroup: boolean): string {

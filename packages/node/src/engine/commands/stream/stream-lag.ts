@@ -11,10 +11,16 @@ import {
 import { countsSkippedEntries } from "../../replay/level-rules.ts";
 
 /** The number of entries that the group has yet to read; null if it is unknown. */
-export function lagOf(head: StreamHead, group: GroupRecord): Counter | null {
+export function lagOf(
+  head: StreamHead,
+  group: GroupRecord,
+  featureLevel: number | undefined,
+): Counter | null {
   const { length, firstId, maxDeletedId } = head;
-  if (head.added === 0 || length === 0) return 0;
-  if (group.lastId.compare(firstId) < 0 && maxDeletedId.compare(firstId) < 0) return length;
+  if (head.added === 0) return 0;
+  const hasAllUnread =
+    length === 0 || (group.lastId.compare(firstId) < 0 && maxDeletedId.compare(firstId) < 0);
+  if (hasAllUnread && countsSkippedEntries(featureLevel)) return length;
   const read =
     group.entriesRead !== UNKNOWN_READ && !isDeletedFrom(head, group.lastId)
       ? group.entriesRead

@@ -46,7 +46,7 @@ function replyGroupInFull(context: KeyContext, rank: number, most: number): void
   reply.map(showsReleased ? 8 : 7);
   reply.bulkText("name");
   reply.bulkRange(name.buffer, name.start, name.end);
-  replyProgress(reply, head, record);
+  replyProgress(context, head, record);
   reply.bulkText("pel-count");
   reply.integer(record.pending.count);
   if (showsReleased) {
@@ -111,13 +111,17 @@ function replyConsumer(
   }
 }
 
-function replyProgress(reply: Reply, head: StreamHead, record: GroupRecord): void {
+function replyProgress(
+  { reply, featureLevel }: KeyContext,
+  head: StreamHead,
+  record: GroupRecord,
+): void {
   reply.bulkText("last-delivered-id");
   replyId(reply, record.lastId);
   reply.bulkText("entries-read");
   replyIfKnown(reply, record.entriesRead === UNKNOWN_READ ? null : record.entriesRead);
   reply.bulkText("lag");
-  replyIfKnown(reply, lagOf(head, record));
+  replyIfKnown(reply, lagOf(head, record, featureLevel));
 }
 
 const STREAM = { group: "stream", since: "5.0.0" } as const;
@@ -267,7 +271,7 @@ const xinfoGroups: ReadCommand = read("xinfo|groups", STREAM, {
       reply.integer(record.consumers.count);
       reply.bulkText("pending");
       reply.integer(record.pending.count);
-      replyProgress(reply, head, record);
+      replyProgress(context, head, record);
     }
   },
 });

@@ -159,7 +159,10 @@ function check(context: WriteContext, options: ReadOptions, keyIndex: number): b
     return false;
   }
   const index = keyIndex + options.streams;
-  if (argv.isWord(index, "$") || argv.isWord(index, "+")) {
+  if (
+    argv.isWord(index, "$") ||
+    (argv.isWord(index, "+") && !context.olderRedis?.lacksLastEntryId)
+  ) {
     reply.error(meaninglessIdText(argv.latin1(index)));
     return false;
   }

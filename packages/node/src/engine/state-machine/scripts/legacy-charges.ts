@@ -63,7 +63,7 @@ export function legacySteps(command: CommandSpec, context: KeyContext): number {
 }
 
 function scannedBy({ argv, keyspace, nowMs }: KeyContext, firstOption: number): number {
-  const options = parseScanOptions(argv, firstOption, firstOption === 2 ? "type" : "noValues");
+  const options = parseScanOptions({ argv }, firstOption, firstOption === 2 ? "type" : "noValues");
   if (typeof options === "string") return 0;
   if (firstOption === 2) return Math.min(options.count, keyspace.size);
   const ref = keyspace.find(argv.buffer, argv.starts[1], argv.ends[1], nowMs);

@@ -18,7 +18,11 @@ import { NO_VERSION_MARK, olderRedisOf, type OlderRedis } from "../../replay/old
 import type { ScriptCommands, ScriptsParts } from "./script-commands.ts";
 import { entriesOf, errorTable } from "./lua-reply.ts";
 import type { Sha1 } from "../../commands/digest.ts";
-import { chargesScriptsEqually, obeysStepLimit } from "../../replay/level-rules.ts";
+import {
+  chargesScriptsEqually,
+  hasRedis88Texts,
+  obeysStepLimit,
+} from "../../replay/level-rules.ts";
 import { spendSteps, spendText, spendWork, spendUnderBudget } from "../../lua/values/meter.ts";
 import { parseNumber, formatNumber } from "../../lua/numbers/number-text.ts";
 import { hashString } from "../../lua/values/table-layout.ts";
@@ -178,7 +182,7 @@ export function redisLibrary(
     ["sha1hex", (call) => hashText(sha1, call)],
     ["error_reply", errorReply],
     ["status_reply", statusReply],
-    ["set_repl", setReplication],
+    ["set_repl", (call) => setReplication(commands, call)],
     ...Object.entries(REPLICATION_FLAGS),
     ["acl_check_cmd", (call) => checkRights(commands, call)],
     ...(forTexts ? TEXT_FIELDS : []),
@@ -269,7 +273,11 @@ function writeLog(commands: ScriptCommands, call: LuaCall): LuaValue | readonly 
   const number = asNumber(call.get(1));
   if (number === undefined) fail(call, "First argument must be a number (log level).");
   const level = LOG_LEVELS[Math.trunc(number)];
-  if (level === undefined) fail(call, "Invalid log level.");
+  if (level === undefined) {
+    // A library that is loading cannot catch the error, so it gets the newest text.
+    const isOlder = commands.isRunning && !commands.follows(hasRedis88Texts);
+    fail(call, isOlder ? "Invalid debug level." : "Invalid log level.");
+  }
   spendSteps(LOG_STEPS);
   const words = call
     .values(2)
@@ -321,8 +329,11 @@ function statusReply(call: LuaCall): LuaValue {
   return tableOf([["ok", text]]);
 }
 
-function setReplication(call: LuaCall): readonly LuaValue[] {
-  if (call.count !== 1) fail(call, "redis.set_repl() requires one argument.");
+function setReplication(commands: ScriptCommands, call: LuaCall): readonly LuaValue[] {
+  if (call.count !== 1) {
+    const required = commands.follows(hasRedis88Texts) ? "one argument" : "two arguments";
+    fail(call, `redis.set_repl() requires ${required}.`);
+  }
   const flags = Math.trunc(asNumber(call.get(1)) ?? 0);
   if ((flags & ~REPLICATION_FLAGS["REPL_ALL"]) !== 0) {
     fail(call, "Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");

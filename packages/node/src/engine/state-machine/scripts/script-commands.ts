@@ -6,7 +6,7 @@ import { FIRST_KEY, ColdCharges, ScriptReadAhead } from "./script-read-ahead.ts"
 import type { Keyspace, KeyspaceApi } from "@ferrite/storage";
 import { Verdict, type User } from "@ferrite/acl";
 import type { AgreedSettings } from "../../commands/agreed-settings.ts";
-import { denialText } from "../../commands/denial.ts";
+import { denialReason, denialText } from "../../commands/denial.ts";
 import { effort } from "../../commands/effort.ts";
 import { isFull, KEYSPACE_FULL, OOM } from "../../commands/memory-refusals.ts";
 import type {
@@ -19,7 +19,7 @@ import type { KeyEvent } from "../../commands/key-event.ts";
 import { isForScripts, isBlockingPop } from "../../commands/scripting/for-scripts.ts";
 import { ALLOW_OOM, NO_WRITES } from "../../commands/scripting/script-flags.ts";
 import { FEATURE_LEVEL_MAX } from "../../feature-level.ts";
-import { rollsBack } from "../../replay/level-rules.ts";
+import { arityAt, hasRedis88Texts, hasRedis8Options, rollsBack } from "../../replay/level-rules.ts";
 import type { AudienceView, SubscribersView } from "../../commands/views/pubsub-view.ts";
 import type {
   ScriptCall,
@@ -64,6 +64,7 @@ import { admitWrite, scriptRefusal } from "../slot-check.ts";
 import type { WriteLookup } from "../write-client.ts";
 import type { WriteCheck } from "../write-check.ts";
 import type { Sha1 } from "../../commands/digest.ts";
+import { OLDER_SCRIPT_DENIALS } from "../../replay/older-redis.ts";
 
 /** The fixed cost of a command, excluding its reply, in interpreter steps of about the same duration. */
 const COMMAND_STEPS = 64;
@@ -246,10 +247,10 @@ export class ScriptCommands {
 
   /** The result of `redis.acl_check_cmd` for the command from `read`, or an error text. */
   mayRun(): boolean | string {
-    const { argv, olderRedis } = this.#context;
+    const { argv, featureLevel, olderRedis } = this.#context;
     const command = this.#parts.commands.resolve(argv);
     if (command === null) return "Invalid command passed to redis.acl_check_cmd()";
-    if (!acceptsCount(command.arity, argv.count) && !olderRedis?.hasOlderParsers) {
+    if (!acceptsCount(arityAt(featureLevel, command), argv.count) && !olderRedis?.hasOlderParsers) {
       return "Wrong number of args for redis.acl_check_cmd()";
     }
     return this.#verdict(command) === Verdict.Allowed;
@@ -264,7 +265,9 @@ export class ScriptCommands {
     if (verdict !== Verdict.Allowed) return this.#denial(command, verdict);
     const waits = command.kind === "edge" ? undefined : command.waits;
     // A script has no wait queue, so a blocking command replies as it would after its timeout.
-    const mayHaveTimeout = !olderRedis?.refusesBlockInScripts || isBlockingPop(command);
+    const mayHaveTimeout =
+      !olderRedis?.refusesBlockInScripts ||
+      (hasRedis8Options(featureLevel) && isBlockingPop(command));
     if (waits !== undefined && !mayHaveTimeout && waits.timeoutMsOf(argv, featureLevel) !== null) {
       return `ERR ${command.name} command is not allowed with BLOCK option from scripts`;
     }
@@ -303,10 +306,14 @@ export class ScriptCommands {
   }
 
   #denial(command: RunnableCommand, verdict: Verdict): string {
-    const { argv, outlet } = this.#context;
+    const { argv, featureLevel, outlet } = this.#context;
     const ofKeys = verdict === Verdict.Key ? command.unnamedKeysOf?.(argv) : null;
     const reason = denialText(verdict, command.name, this.#user?.name ?? "(deleted)");
-    const text = ofKeys ?? reason.replace("NOPERM", "ERR ACL failure in script:");
+    const text =
+      ofKeys ??
+      (hasRedis88Texts(featureLevel)
+        ? reason.replace("NOPERM", "ERR ACL failure in script:")
+        : OLDER_SCRIPT_DENIALS[denialReason(verdict)]);
     if (this.#user !== undefined) outlet?.denied(argv, this.#user, verdict, text);
     return text;
   }

@@ -10,6 +10,9 @@ import { SubscriberTable } from "../subscriber-table.ts";
 import type { Sha1 } from "../../commands/digest.ts";
 import type { CommandSpec, RunnableCommand, WriteCommand } from "../../commands/command.ts";
 import type { Argv } from "../../resp/argv.ts";
+import { acceptsCount } from "../../commands/registry/refusal.ts";
+import { FEATURE_LEVEL_MAX } from "../../feature-level.ts";
+import { arityAt } from "../../replay/level-rules.ts";
 
 /** The snapshot form. */
 export interface ScriptsRecord {
@@ -96,7 +99,10 @@ export class CommandsOfLevel implements WriteLookup {
   }
 
   lookup(argv: Argv): RunnableCommand | null {
-    return this.#known(this.#commands.lookup(argv));
+    const command = this.#commands.lookup(argv);
+    const level = this.#level();
+    if (command === null || level === FEATURE_LEVEL_MAX) return command;
+    return acceptsCount(arityAt(level, command), argv.count) ? this.#known(command) : null;
   }
 
   lookupWrite(argv: Argv): WriteCommand | null {
