@@ -84,8 +84,8 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/e2e/{console-data,shards/console}",
     // These wait for the console's polls, and start a browser in a network namespace.
     "test/e2e/{console-access,console-cluster}",
-    // This test builds the older releases. The CI tier builds only the latest one.
-    "test/promises/releases/full-restart",
+    // These build the older releases. The CI tier builds only the latest one.
+    "test/promises/releases/{full-restart,stored-replies/every-release}",
     // These restart a released program many times.
     "test/promises/releases/{chosen-consistency,sharded-upgrade}",
     // This test needs SeaweedFS.

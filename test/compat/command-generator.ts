@@ -159,3 +159,5 @@ const PROFILES = {
   lists: LIST_REQUESTS,
   sort: SORT_REQUESTS,
 } as const satisfies Record<string, readonly ((generate: CommandGenerator) => string[])[]>;
+
+export const PROFILE_NAMES = Object.keys(PROFILES) as readonly Profile[];
