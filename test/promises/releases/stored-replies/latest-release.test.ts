@@ -14,7 +14,7 @@ import { RELEASED_LEVEL } from "../../../../packages/node/src/engine/feature-lev
 let log: ReleasedLog;
 
 beforeAll(async () => {
-  log = await ReleasedLog.write({ commit: LATEST_RELEASE, seed: FIRST_SEED, size: 1 });
+  log = await ReleasedLog.write({ commit: LATEST_RELEASE, seed: FIRST_SEED });
 });
 
 afterAll(() => log[Symbol.asyncDispose]());

@@ -18,8 +18,6 @@ import {
 export interface RunOptions {
   readonly commit: string;
   readonly seed: number;
-  /** See `Workload`. */
-  readonly size: number;
   readonly isSharded?: boolean;
 }
 
@@ -93,7 +91,7 @@ export class ReleasedLog implements AsyncDisposable {
   }
 
   async #write(): Promise<void> {
-    const { commit, seed, size, isSharded = false } = this.#options;
+    const { commit, seed, isSharded = false } = this.#options;
     const level = RELEASE_LEVELS[commit];
     await this.#cluster.prepareShard();
     if (isSharded) await this.#cluster.prepareShard();
@@ -107,7 +105,7 @@ export class ReleasedLog implements AsyncDisposable {
     await subscriber.call("SUBSCRIBE", "a");
     const release = await describeRelease(admin, level);
     for (const words of preparationOf(release)) await succeed(admin, ...words);
-    const { rounds, calls } = new Workload(release, seed, size);
+    const { rounds, calls } = new Workload(release, seed);
     for (const round of rounds) await runRound(admin, round);
     this.calls = calls;
     this.results = await this.#readResults();

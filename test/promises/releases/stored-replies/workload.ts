@@ -160,8 +160,7 @@ export class Workload {
   /** The settings for each Redis version that the release can imitate. */
   readonly #versions: readonly Settings[];
 
-  /** `size` multiplies the number of random calls. */
-  constructor(release: Release, seed: number, size: number) {
+  constructor(release: Release, seed: number) {
     this.#random = new Prng(seed);
     this.#release = release;
     const imitates = release.level >= LEVEL_0_2 && release.level < LEVEL_0_4;
@@ -174,12 +173,10 @@ export class Workload {
       this.#addRound(CHANGED_REQUESTS, { kind: "redis.pcall", settings });
     this.#addArities();
     this.#addCategories();
-    for (let pass = 0; pass < size; pass++) {
-      this.#addConditions();
-      this.#addEveryCommand();
-      this.#addProfiles();
-      this.#addRandomPrograms();
-    }
+    this.#addConditions();
+    this.#addEveryCommand();
+    this.#addProfiles();
+    this.#addRandomPrograms();
   }
 
   #addFirstRound(): void {
