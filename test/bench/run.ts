@@ -10,7 +10,7 @@ const BENCHMARKS: ReadonlyMap<string, readonly [program: string, about: string]>
       "Throughput, latency and memory against Redis and etcd; `compare --list` names the rows",
     ],
   ],
-  ["cost", ["cost/main.ts", "Instructions and allocated bytes per request, without noise"]],
+  ["cost", ["cost/main.ts", "Instructions per request of a leader, a follower and Redis"]],
   ["cpu-time", ["budget/main.ts", "CPU time per request, by stage and node"]],
   [
     "failover",

@@ -1,20 +1,62 @@
 /** The committed cost figures, and when a measurement exceeds them. */
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Cost } from "./callgrind.ts";
 
-export interface Figures {
-  /** The runtime on which the figures were recorded. The counts depend on V8's version and on the instruction set. */
-  readonly runtime: string;
-  readonly workloads: Record<string, Cost | undefined>;
+/** The counts depend on V8's version, so all are taken with this release. Record both files again when you change it. */
+export const NODE_RELEASE = "26.15.1";
+
+/** The figures that a change may not exceed. */
+export const FIGURES_FILE: string = join(import.meta.dirname, "figures.json");
+/** The figures of a release, against which progress is measured. */
+export const BASELINE_FILE: string = join(import.meta.dirname, "baseline.json");
+
+/** The figures of a row, per request. */
+export interface Cost {
+  /** The checksum of the row's requests. */
+  readonly requests: string;
+  readonly leader: number;
+  /** Absent if the requests do not reach the followers. */
+  readonly follower?: number | undefined;
+  readonly redis: number;
+  /** On the leader, on V8's heap and in buffers. */
+  readonly allocatedBytes: number;
 }
 
-export const FIGURES_FILE: string = join(import.meta.dirname, "figures.json");
+export interface Figures {
+  readonly node: string;
+  /** The commit of the baseline. */
+  readonly commit?: string | undefined;
+  readonly rows: Record<string, Cost | undefined>;
+}
+
 const RISE_MAX = 0.03;
+/** Some rows allocate so little that one more object for each pipeline would exceed `RISE_MAX`. */
+const IGNORED_BYTES = 8;
+
+export function readFigures(file: string): Figures {
+  return JSON.parse(readFileSync(file, "utf8"));
+}
+
+/** Changes one row, and keeps the rows in the order of `names`. */
+export function recordRow(
+  file: string,
+  names: readonly string[],
+  name: string,
+  cost: Cost,
+  commit?: string,
+): void {
+  const all = { ...readFigures(file).rows, [name]: cost };
+  const rows = Object.fromEntries(names.map((each) => [each, all[each]]));
+  writeFileSync(file, `${JSON.stringify({ node: NODE_RELEASE, commit, rows }, null, 2)}\n`);
+}
 
 /** Returns one message for each figure that has risen by more than `RISE_MAX`. */
 export function rises(recorded: Cost | undefined, measured: Cost): string[] {
   if (recorded === undefined) return ["no figures are recorded"];
-  return (["instructions", "allocatedBytes"] as const)
-    .filter((figure) => measured[figure] > recorded[figure] * (1 + RISE_MAX))
-    .map((figure) => `${figure} rose from ${recorded[figure]} to ${measured[figure]}`);
+  if (recorded.requests !== measured.requests) return ["the figures are for other requests"];
+  return (["leader", "follower", "allocatedBytes"] as const).flatMap((figure) => {
+    const [before = 0, now = 0] = [recorded[figure], measured[figure]];
+    const allowed = Math.max(before * RISE_MAX, figure === "allocatedBytes" ? IGNORED_BYTES : 0);
+    return now - before > allowed ? [`${figure} rose from ${before} to ${now}`] : [];
+  });
 }

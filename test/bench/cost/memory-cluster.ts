@@ -1,236 +1,164 @@
-/**
- * Three nodes in one thread, from a client's bytes to its reply: the real RESP server, replica, peer codec and state machine. Sockets,
- * TLS and the disk are left out, and time is virtual, so that every run executes the same instructions.
- */
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import {
-  accessPorts,
-  ContinuousClock,
-  createCommandTable,
-  DEFAULT_REPLICA_LIMITS,
-  EntryPool,
-  FEATURE_LEVEL_MAX,
-  initialConfiguration,
-  Replica,
-  sha1,
-  StateMachine,
-  Ticker,
-  tickingOf,
-  type ByteStream,
-  type Member,
-  type RespServer,
-  type TransportEvents,
-} from "@ferrite/node/simulation";
-import { NodeFileSystem } from "@ferrite/storage";
-import { ProgressRecorder } from "../../../packages/node/src/app/startup/safe-mode/progress-recorder.ts";
-import { edgeParts, NodeEdge } from "../../sim/world/edge/node-edge.ts";
-import { Prng } from "../../sim/world/prng.ts";
+/** Runs a script on three nodes in one thread, without valgrind, and records the inputs of the leader and of a follower. */
+import { ReplyReader } from "../../../packages/node/src/engine/resp/reply-reader.ts";
 import { BenchError } from "../errors.ts";
-import { MemoryLink } from "./memory-link.ts";
-import { VirtualLoop } from "./virtual-loop.ts";
+import { pipelineOf } from "../wide/pipelined.ts";
+import { MEMBERS, MemoryNode, READ_BUFFER } from "./memory-node.ts";
+import { alone, connectionCount, type Round, type Script } from "./script.ts";
+import { Input, TraceWriter } from "./trace.ts";
+import { VirtualClock } from "./virtual-loop.ts";
 
-const TABLE = createCommandTable();
-const EDGE = edgeParts(TABLE);
-const MEMBERS: readonly Member[] = [1, 2, 3].map((number) => ({
-  id: `00000000-0000-4000-8000-00000000000${number}`,
-  name: `member${number}`,
-  peerAddress: `127.0.0.${number}:16379`,
-  clientAddress: `127.0.0.${number}:6379`,
-}));
-const GENESIS = { clusterId: "11111111-1111-4111-8111-111111111111", members: MEMBERS };
-/** The server reads all its sockets into one buffer of this size. */
-const READ_BYTES = 64 * 1024;
-const READ_BUFFER = Buffer.allocUnsafeSlow(READ_BYTES);
+export { runtimeOptions } from "../../../packages/cli/src/start/runtime.ts";
 
-function fail(error: unknown): never {
-  throw error;
+/** The virtual time that an iteration of the event loops takes. */
+const ITERATION_MS = 0.125;
+const WAIT_MS_MAX = 60_000;
+const TLS_RECORD_BYTES = 16 * 1024;
+/** The warm-up waits for the followers this often, so that the wait at the end of the counted rounds runs no new code. */
+const WAITS_PER_WARMUP = 4;
+const NO_BYTES = new Uint8Array(0);
+
+export type Role = "leader" | "follower";
+
+export interface Recording {
+  /** The position in `MEMBERS` of the node that has each role. */
+  readonly members: Readonly<Record<Role, number>>;
+  /** The traces of each member. */
+  readonly traces: Readonly<Record<"common" | "warmup" | "counted", readonly TraceWriter[]>>;
+  /** The replies to each pipeline of the script, in the script's order. */
+  readonly replies: readonly Buffer[];
 }
 
-function unused(): never {
-  throw new BenchError("the nodes in memory have no snapshots and cannot read their log");
+class Client {
+  readonly chunks: Buffer[] = [];
+  repliesLeft = 0;
+  readonly #reader = new ReplyReader(0, () => this.repliesLeft--);
+
+  receive(bytes: Buffer): void {
+    this.chunks.push(bytes);
+    this.#reader.feed(bytes);
+  }
 }
 
-/**
- * The crash loop detector's progress recorder, without its thread, which would run at unpredictable times. Its cost on the apply
- * path remains.
- */
-async function progressRecorder(): Promise<ProgressRecorder> {
-  const dataDir = mkdtempSync(join(tmpdir(), "ferrite-cost-"));
-  const directory = { fileSystem: new NodeFileSystem(), dataDir, clusterId: GENESIS.clusterId };
-  const recorder = new ProgressRecorder(directory, { warn: fail });
-  await recorder.started;
-  await recorder.close();
-  rmSync(dataDir, { recursive: true });
-  return recorder;
-}
+class MemoryCluster {
+  readonly leader: number;
+  readonly #clock: VirtualClock;
+  readonly #nodes: readonly MemoryNode[];
+  /** The bytes that each node reads in its next iteration. */
+  readonly #inboxes = MEMBERS.map((): [input: Input, source: number, bytes: Buffer][] => []);
+  #traces = MEMBERS.map(() => new TraceWriter());
+  readonly #clients: Client[] = [];
 
-class MemoryNode {
-  readonly replica: Replica;
-  readonly edge: NodeEdge;
-  readonly events: TransportEvents;
-  readonly pool: EntryPool = new EntryPool();
-  readonly links: Map<string, MemoryLink> = new Map();
-
-  constructor(self: Member, loop: VirtualLoop, observer: ProgressRecorder) {
-    const prng = new Prng(MEMBERS.indexOf(self));
-    const { tickMs } = DEFAULT_REPLICA_LIMITS;
-    const runningMs = (): number => performance.now();
-    const wallMs = (): number => Date.now();
-    const after = (delayMs: number, run: () => void): (() => void) => loop.after(delayMs, run);
-    const ticker = new Ticker({ tickMs, runningMs, after });
-    const machine = new StateMachine({
-      observer,
-      commands: TABLE,
-      sha1,
-      hashSeed: 1,
-      configuration: initialConfiguration(GENESIS),
-      members: MEMBERS,
-      access: accessPorts(TABLE),
+  /** Returns when the cluster has a leader and its first settings. */
+  constructor(clock: VirtualClock) {
+    this.#clock = clock;
+    this.#nodes = MEMBERS.map((_, member) => {
+      const copy = (bytes: Uint8Array): Buffer => {
+        this.#traces[member].writtenBytes += bytes.length;
+        return Buffer.from(bytes);
+      };
+      return new MemoryNode(member, clock, {
+        toPeer: (peer, bytes) => this.#inboxes[peer].push([Input.PeerBytes, member, copy(bytes)]),
+        toClient: (connection, bytes) => this.#clients[connection].receive(copy(bytes)),
+      });
     });
-    const ignore = (): void => undefined;
-    const replica = new Replica(
-      {
-        nodeId: self.id,
-        genesis: GENESIS,
-        incarnation: 1,
-        limits: { ...DEFAULT_REPLICA_LIMITS, snapshotLogBytes: Infinity },
-        recovered: { hardState: null, entries: [], snapshot: null, machine },
-        newMachine: unused,
-      },
-      {
-        clock: new ContinuousClock({ wallMs, runningMs, sinceBootMs: runningMs }, unused),
-        random: () => prng.next(),
-        defer: (run) => loop.soon(() => ticker.run(run)),
-        after,
-        log: {
-          submit: (_write, onDurable) => loop.soon(onDurable),
-          keepVote: (_vote, onKept) => loop.soon(onKept),
-          compact: ignore,
-          reset: unused,
-          close: unused,
-        },
-        logCursor: unused,
-        snapshots: {
-          latest: () => null,
-          create: unused,
-          read: unused,
-          prune: ignore,
-          hold: unused,
-        },
-        transport: {
-          pool: this.pool,
-          send: (to, payload) => this.links.get(to)!.queue.send(payload),
-          flush: () => {
-            for (const link of this.links.values()) link.queue.flush();
-          },
-          connected: () => true,
-        },
-        featureLevelOf: () => FEATURE_LEVEL_MAX,
-        commands: TABLE,
-        events: {
-          roleChanged: ignore,
-          commandThrew: (_name, error) => fail(error),
-          keysExpired: ignore,
-          snapshotTaken: unused,
-          snapshotInstalled: unused,
-          snapshotFailed: fail,
-          diskSpace: unused,
-          diskStalled: unused,
-          failed: fail,
-          roundDone: () => this.edge.server.flush(),
-          isSendingBehind: () => this.edge.server.flushRound.isBehind,
-        },
-      },
-    );
-    this.replica = replica;
-    this.edge = new NodeEdge(EDGE, {
-      replica,
-      genesis: GENESIS,
-      self,
-      wallClockMs: wallMs,
-      monotonicMs: runningMs,
-      prng,
-      defer: (run) => loop.soon(run),
-      after,
-    });
-    replica.readRunner.lookups = this.edge.server.lookups;
-    this.events = ticker.events(replica);
-    loop.soon(() => ticker.start(tickingOf(replica, (count) => replica.tick(count))));
-  }
-}
-
-/** A connection that counts the bytes of its replies. */
-export class MemoryClient implements ByteStream {
-  readonly writableLength = 0;
-  receivedBytes = 0;
-  /** The received bytes are valid until the server sends more. */
-  lastReply: Uint8Array = new Uint8Array(0);
-  readonly #connection: ReturnType<RespServer["acceptor"]["attach"]>;
-
-  constructor(server: RespServer) {
-    const ends = { address: "127.0.0.1:50000", localAddress: "127.0.0.1:6379" };
-    this.#connection = server.acceptor.attach(this, { ...ends, origin: "loopback" });
-  }
-
-  send(bytes: Buffer): void {
-    for (let at = 0; at < bytes.length; at += READ_BYTES) {
-      const part = bytes.length <= READ_BYTES ? bytes : bytes.subarray(at, at + READ_BYTES);
-      READ_BUFFER.set(part);
-      this.#connection.receive(READ_BUFFER, part.length);
-    }
-  }
-
-  on(): void {}
-
-  write(bytes: Uint8Array, done: () => void): void {
-    this.receivedBytes += bytes.length;
-    this.lastReply = bytes;
-    done();
-  }
-
-  end(): never {
-    throw new BenchError("the server closed a connection");
-  }
-
-  destroy(): never {
-    return this.end();
-  }
-
-  pause(): void {}
-
-  resume(): void {}
-}
-
-export class MemoryCluster {
-  readonly loop: VirtualLoop = new VirtualLoop();
-  readonly #leader: MemoryNode;
-
-  /** Resolves when the cluster has a leader and its first settings. The process's clocks are virtual from then on. */
-  static async start(): Promise<MemoryCluster> {
-    return new MemoryCluster(await Promise.all(MEMBERS.map(progressRecorder)));
-  }
-
-  private constructor(recorders: readonly ProgressRecorder[]) {
-    const { loop } = this;
-    const nodes = MEMBERS.map((member, at) => new MemoryNode(member, loop, recorders[at]));
-    for (const from of nodes) {
-      for (const to of nodes.filter((node) => node !== from)) {
-        from.links.set(to.replica.nodeId, new MemoryLink(loop, from, to));
-      }
-    }
-    const replicas = nodes.map(({ replica }) => replica);
-    loop.runUntil(() => replicas.every(({ settings }) => settings.isOpen));
-    this.#leader = nodes.find(({ replica }) => replica.role() === "leader")!;
-    this.#leader.replica.settings.begin([], (refusal) => refusal === null || fail(refusal));
-    loop.runUntil(() =>
+    const replicas = this.#nodes.map(({ replica }) => replica);
+    this.#runUntil(() => replicas.every(({ settings }) => settings.isOpen));
+    this.leader = replicas.findIndex((replica) => replica.role() === "leader");
+    this.#deliver(this.leader, Input.FirstSettings);
+    this.#runUntil(() =>
       replicas.every(({ settings, access }) => !settings.isOpen && !access.credentialsRefusal()),
     );
   }
 
-  /** Opens a client connection to the leader. */
-  connect(): MemoryClient {
-    return new MemoryClient(this.#leader.edge.server);
+  /** Opens connections to the leader, and returns the number of the first. */
+  connect(count: number): number {
+    const first = this.#clients.length;
+    for (let at = 0; at < count; at++)
+      this.#deliver(this.leader, Input.Connect, this.#clients.push(new Client()) - 1);
+    return first;
   }
+
+  /** Returns the replies to each pipeline. All nodes have then applied all writes. */
+  run(rounds: readonly Round[], firstConnection: number, waits = 1): Buffer[] {
+    const applied = (member: number): number => this.#nodes[member].replica.machine.appliedIndex;
+    const roundsPerWait = Math.ceil(rounds.length / waits);
+    return rounds.flatMap((round, at) => {
+      const clients = round.map(({ connection, bytes, count }) => {
+        const source = firstConnection + connection;
+        this.#inboxes[this.leader].push([Input.ClientBytes, source, bytes]);
+        this.#clients[source].repliesLeft = count;
+        return this.#clients[source];
+      });
+      this.#runUntil(() => clients.every(({ repliesLeft }) => repliesLeft === 0));
+      if ((rounds.length - 1 - at) % roundsPerWait === 0)
+        this.#runUntil(() => MEMBERS.every((_, each) => applied(each) === applied(this.leader)));
+      return clients.map(({ chunks }) => Buffer.concat(chunks.splice(0)));
+    });
+  }
+
+  /** Returns each member's inputs since the last call. */
+  takeTraces(): TraceWriter[] {
+    const traces = this.#traces;
+    this.#traces = MEMBERS.map(() => new TraceWriter());
+    return traces;
+  }
+
+  #deliver(member: number, input: Input, source = 0, bytes: Uint8Array = NO_BYTES): void {
+    this.#traces[member].add(input, this.#clock.nowMs, source, bytes);
+    READ_BUFFER.set(bytes);
+    this.#nodes[member].handle(input, source, bytes.length);
+  }
+
+  /** Runs until `isDone` holds and the nodes have only timers left. */
+  #runUntil(isDone: () => boolean): void {
+    const clock = this.#clock;
+    const endMs = clock.nowMs + WAIT_MS_MAX;
+    for (;;) {
+      const dueAtMs = this.#inboxes.some((inbox) => inbox.length > 0)
+        ? 0
+        : Math.min(...this.#nodes.map(({ loop }) => loop.dueAtMs));
+      if (dueAtMs > clock.nowMs && isDone()) return;
+      clock.nowMs = Math.max(clock.nowMs + ITERATION_MS, dueAtMs);
+      if (clock.nowMs > endMs) throw new BenchError("the nodes in memory make no progress");
+      const inboxes = this.#inboxes.map((inbox) => inbox.splice(0));
+      for (const [member, { loop }] of this.#nodes.entries()) {
+        for (const [input, source, bytes] of inboxes[member]) {
+          const readBytes = input === Input.PeerBytes ? TLS_RECORD_BYTES : READ_BUFFER.length;
+          for (let at = 0; at < bytes.length; at += readBytes)
+            this.#deliver(member, input, source, bytes.subarray(at, at + readBytes));
+        }
+        if (loop.dueAtMs <= clock.nowMs) this.#deliver(member, Input.Iteration);
+      }
+    }
+  }
+}
+
+/** Runs the warm-up that all rows have in common, and then the script. `level` is the clients' read consistency. */
+export function record(
+  common: readonly Round[],
+  { setup, warmup, counted }: Script,
+  level?: string,
+): Recording {
+  using clock = new VirtualClock();
+  const cluster = new MemoryCluster(clock);
+  cluster.run(common, cluster.connect(connectionCount(common)), 10 * WAITS_PER_WARMUP);
+  const commonTraces = cluster.takeTraces();
+  const connections = connectionCount([...setup, ...warmup, ...counted]);
+  const first = cluster.connect(connections);
+  if (level !== undefined) {
+    const request = pipelineOf([["FERRITE.CONSISTENCY", level]]);
+    const rounds = Array.from({ length: connections }, (_, at) => alone(request, at));
+    const reply = String(cluster.run(rounds, first)[0]);
+    if (reply.startsWith("-")) throw new BenchError(`--level ${level}: ${reply.trim()}`);
+  }
+  const replies = [cluster.run(setup, first), cluster.run(warmup, first, WAITS_PER_WARMUP)];
+  const warmupTraces = cluster.takeTraces();
+  replies.push(cluster.run(counted, first));
+  const { leader } = cluster;
+  return {
+    // Of two equally fast followers, the leader uses the one with the lower ID for its quorum. The other gets its entries in bulk.
+    members: { leader, follower: leader === 0 ? 1 : 0 },
+    traces: { common: commonTraces, warmup: warmupTraces, counted: cluster.takeTraces() },
+    replies: replies.flat(),
+  };
 }

@@ -1,4 +1,4 @@
-/** One direction between two nodes: the real outbound queue and frame decoder, with a copy in place of TLS and the socket. */
+/** A node's end of a link: the real outbound queue and frame decoder, without TLS and the socket. */
 import type { EntryPool, Replica, TransportEvents } from "@ferrite/node/simulation";
 import { adoptEntries } from "../../../packages/node/src/cluster/transport/codec/adopt-entries.ts";
 import { FrameDecoder } from "../../../packages/node/src/cluster/transport/codec/frame-decoder.ts";
@@ -9,10 +9,8 @@ import { DEFAULT_PEER_LIMITS } from "../../../packages/node/src/cluster/transpor
 import { OutboundQueue } from "../../../packages/node/src/cluster/transport/link/outbound-queue.ts";
 import type { VirtualLoop } from "./virtual-loop.ts";
 
-/** The receiver gets one TLS record at a time, in a buffer that it must not keep. */
-const RECORD_BYTES = 16 * 1024;
-
-interface LinkEnd {
+interface LinkOwner {
+  readonly loop: VirtualLoop;
   readonly replica: Replica;
   readonly events: TransportEvents;
   readonly pool: EntryPool;
@@ -22,45 +20,51 @@ export class MemoryLink {
   readonly queue: OutboundQueue;
   writableLength = 0;
   readonly #loop: VirtualLoop;
+  readonly #send: (bytes: Uint8Array) => void;
   readonly #decoder: FrameDecoder;
-  readonly #buffer = Buffer.allocUnsafeSlow(RECORD_BYTES);
-  #record: Buffer = this.#buffer;
+  #record: Buffer | null = null;
 
-  constructor(loop: VirtualLoop, from: LinkEnd, to: LinkEnd) {
+  constructor(
+    { loop, replica, events, pool }: LinkOwner,
+    peer: string,
+    send: (bytes: Uint8Array) => void,
+  ) {
     const limits = DEFAULT_PEER_LIMITS;
-    const ends = { from: from.replica.nodeId, to: to.replica.nodeId };
+    const ends = { from: peer, to: replica.nodeId };
     const reader = new FrameReader();
     this.#loop = loop;
+    this.#send = send;
     this.queue = new OutboundQueue(this, {
       limits,
       counters: new PeerCounters(),
-      pool: from.pool,
+      pool,
       clock: { nowMs: () => Date.now(), after: (delayMs, run) => loop.after(delayMs, run) },
-      logicalNowMs: () => from.replica.logicalNowMs(),
+      logicalNowMs: () => replica.logicalNowMs(),
     });
     this.#decoder = new FrameDecoder(
       limits.frameBytesMax,
       {
         onFrame: ({ kind, senderTimeMs }, buffer, start, end) => {
           reader.open(buffer, start, end, buffer === this.#record);
-          const payload = adoptEntries(readPayload(kind, reader, ends), to.pool);
-          if (payload.kind !== "probeKey") to.events.onPayload(ends.from, payload, senderTimeMs);
+          const payload = adoptEntries(readPayload(kind, reader, ends), pool);
+          if (payload.kind !== "probeKey") events.onPayload(peer, payload, senderTimeMs);
         },
       },
-      to.pool,
+      pool,
     );
     this.#decoder.allowFragments(limits.frameBytesMax);
   }
 
+  /** The node gets one TLS record at a time, in a buffer that it must not keep. */
+  receive(record: Buffer): void {
+    this.#record = record;
+    this.#decoder.push(record);
+  }
+
   write(bytes: Uint8Array, done?: () => void): boolean {
     this.writableLength += bytes.length;
+    this.#send(bytes);
     this.#loop.soon(() => {
-      for (let at = 0; at < bytes.length; at += RECORD_BYTES) {
-        const part = bytes.subarray(at, at + RECORD_BYTES);
-        this.#buffer.set(part);
-        this.#record = this.#buffer.subarray(0, part.length);
-        this.#decoder.push(this.#record);
-      }
       this.writableLength -= bytes.length;
       done?.();
     });

@@ -1,4 +1,4 @@
-/** The requests whose cost is counted. Keys and values are as long as in the throughput rows. */
+/** The workloads with many clients. Keys and values are as long as in the throughput rows. */
 import { hash } from "node:crypto";
 import type { LoadJob } from "../load/job.ts";
 
@@ -8,8 +8,6 @@ export interface Workload {
   readonly prepare?: readonly string[];
   /** The command that creates each key. The default is a SET. */
   readonly fill?: readonly string[];
-  /** The length of the replies to one pipeline. Any other length means an error reply. */
-  readonly replyBytes: number;
   /** In one round, every client sends one pipeline and gets its replies. */
   readonly warmupRounds: number;
   readonly countedRounds: number;
@@ -23,8 +21,6 @@ const SCRIPT =
 const QUEUE_SCRIPT =
   "redis.call('HSET', KEYS[1], 'data', ARGV[1]) redis.call('LPUSH', 'waiting', KEYS[1]) " +
   "redis.call('ZADD', 'delayed', redis.call('INCR', 'id'), KEYS[1]) return 1";
-const OK_BYTES = "+OK\r\n".length;
-const VALUE_REPLY_BYTES = `$${VALUE.length}\r\n${VALUE}\r\n`.length;
 const HSET = ["HSET", "hash", "field:{n}", VALUE];
 
 function job(command: readonly string[], pipeline: number, more: Partial<LoadJob> = {}): LoadJob {
@@ -33,57 +29,51 @@ function job(command: readonly string[], pipeline: number, more: Partial<LoadJob
   return { kind: "command", command, connections: 50, pipeline, ...keys, ...unused, ...more };
 }
 
-const ROUNDS = { warmupRounds: 600, countedRounds: 200 };
-const PIPELINED_ROUNDS = { warmupRounds: 60, countedRounds: 30 };
+const ROUNDS = { warmupRounds: 400, countedRounds: 60 };
+const PIPELINED_ROUNDS = { warmupRounds: 30, countedRounds: 6 };
 const LARGE_BYTES = 100 * 1024;
 
 export const WORKLOADS: Readonly<Record<string, Workload>> = {
-  get: { job: job(["GET", KEY], 1), replyBytes: VALUE_REPLY_BYTES, ...ROUNDS },
+  get: { job: job(["GET", KEY], 1), ...ROUNDS },
   "get-p16": {
     job: job(["GET", KEY], 16),
-    replyBytes: 16 * VALUE_REPLY_BYTES,
     ...PIPELINED_ROUNDS,
   },
   "get-expiring-p16": {
     job: job(["GET", KEY], 16),
     fill: ["SET", KEY, VALUE, "EX", "86400"],
-    replyBytes: 16 * VALUE_REPLY_BYTES,
     ...PIPELINED_ROUNDS,
   },
-  set: { job: job(["SET", KEY, VALUE], 1), replyBytes: OK_BYTES, ...ROUNDS },
-  "set-p16": { job: job(["SET", KEY, VALUE], 16), replyBytes: 16 * OK_BYTES, ...PIPELINED_ROUNDS },
+  set: { job: job(["SET", KEY, VALUE], 1), ...ROUNDS },
+  "set-p16": { job: job(["SET", KEY, VALUE], 16), ...PIPELINED_ROUNDS },
   "hset-p16": {
     job: job(HSET, 16),
     fill: HSET,
-    replyBytes: 16 * ":0\r\n".length,
     ...PIPELINED_ROUNDS,
   },
   multi: {
     job: job(["SET", KEY, VALUE], 5, { transaction: true }),
-    replyBytes: 6 * OK_BYTES + 5 * "+QUEUED\r\n".length + "*5\r\n".length,
-    warmupRounds: 240,
-    countedRounds: 80,
+    warmupRounds: 80,
+    countedRounds: 12,
   },
   evalsha: {
     job: job(["EVALSHA", hash("sha1", SCRIPT), "1", KEY, VALUE], 1),
     prepare: ["SCRIPT", "LOAD", SCRIPT],
-    replyBytes: VALUE_REPLY_BYTES,
-    ...ROUNDS,
+    warmupRounds: 160,
+    countedRounds: 30,
   },
   "multi-hset": {
     job: job(HSET, 5, { transaction: true }),
     fill: HSET,
-    replyBytes: OK_BYTES + 5 * "+QUEUED\r\n:0\r\n".length + "*5\r\n".length,
-    warmupRounds: 240,
-    countedRounds: 40,
+    warmupRounds: 80,
+    countedRounds: 10,
   },
   "evalsha-queue": {
     job: job(["EVALSHA", hash("sha1", QUEUE_SCRIPT), "1", KEY, VALUE], 1),
     prepare: ["SCRIPT", "LOAD", QUEUE_SCRIPT],
     fill: ["EVALSHA", hash("sha1", QUEUE_SCRIPT), "1", KEY, VALUE],
-    replyBytes: ":1\r\n".length,
-    warmupRounds: 100,
-    countedRounds: 40,
+    warmupRounds: 40,
+    countedRounds: 12,
   },
   "set-100kb": {
     job: job(["SET", KEY, "x".repeat(LARGE_BYTES)], 1, {
@@ -91,9 +81,8 @@ export const WORKLOADS: Readonly<Record<string, Workload>> = {
       keyCount: 1000,
       valueBytes: LARGE_BYTES,
     }),
-    replyBytes: OK_BYTES,
     warmupRounds: 100,
-    countedRounds: 100,
+    countedRounds: 30,
   },
 };
 

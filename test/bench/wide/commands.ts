@@ -1,9 +1,9 @@
 /**
  * The command workloads, each on a small and a large input. A step leaves the data about as large as it was, and a write
- * changes something, so that Redis syncs it too.
+ * changes something, so that Redis syncs it too. `wide` times them, and `cost` counts their instructions.
  */
 import { hash } from "node:crypto";
-import type { Words } from "./pipelined.ts";
+import { pipelineOf, type Pipeline, type Words } from "./pipelined.ts";
 
 export interface Workload {
   readonly name: string;
@@ -18,6 +18,31 @@ export interface Workload {
    * one element.
    */
   readonly grows?: number;
+}
+
+const STEPS_MAX = 100;
+/** A pipeline of a workload that grows with its size covers about this many elements. */
+const PIPELINE_ELEMENTS = 20_000;
+const PREPARED_BYTES_MAX = 32 * 1024 * 1024;
+const PREPARED_PIPELINES_MAX = 200;
+
+export function stepsPerPipeline({ grows = Infinity }: Workload, size: number): number {
+  return Math.min(Math.ceil((PIPELINE_ELEMENTS * grows) / size), STEPS_MAX);
+}
+
+/** The pipelines that a client sends in a cycle. Each has `length` steps and then the commands of `suffix`. */
+export function* pipelinesOf(
+  workload: Workload,
+  size: number,
+  length: number,
+  suffix: readonly Words[] = [],
+): Generator<Pipeline> {
+  for (let at = 0, bytes = 0; bytes < PREPARED_BYTES_MAX && at < PREPARED_PIPELINES_MAX; at++) {
+    const steps = Array.from({ length }, (_, step) => workload.step(size, at * length + step));
+    const pipeline = pipelineOf([...steps.flat(), ...suffix]);
+    bytes += pipeline.bytes.length;
+    yield pipeline;
+  }
 }
 
 const FILL_PART = 500;
@@ -41,21 +66,22 @@ function* add(head: Words, size: number, element: (n: number) => Words): Generat
 const keys = (size: number) => add(["MSET"], size, (n) => [`key:${n}`, "x".repeat(64)]);
 const fields = (size: number) => add(["HSET", "h"], size, (n) => [member(n), `value:${n}`]);
 const list = (size: number) => add(["RPUSH", "l"], size, (n) => [drawn(n, 1e6)]);
-const sets = (size: number) =>
-  ["a", "b"].flatMap((key, at) => [
-    ...add(["SADD", key], size, (n) => [member(n + (at * size) / 2)]),
-  ]);
-const ranks = (size: number) =>
-  ["a", "b"].flatMap((key, at) => [
+const sets = (size: number, names = ["a", "b"]) =>
+  names.flatMap((key, at) => [...add(["SADD", key], size, (n) => [member(n + (at * size) / 2)])]);
+const oneSet = (size: number) => sets(size, ["a"]);
+const ranks = (size: number, names = ["a", "b"]) =>
+  names.flatMap((key, at) => [
     ...add(["ZADD", key], size, (n) => [drawn(n, 1e6), member(n + (at * size) / 2)]),
   ]);
+const oneRanking = (size: number) => ranks(size, ["a"]);
 const coordinates = (n: number): Words => [10 + drawn(n, 9973) / 5000, 50 + drawn(n, 9967) / 5000];
 const geoMembers = (size: number) =>
   add(["GEOADD", "g"], size, (n) => [...coordinates(n), member(n)]);
 const bitmaps = (size: number): Words[] =>
   ["a", "b"].map((key, at) => ["SET", key, noise(size, at)]);
-const counters = (size: number) =>
-  ["a", "b", "c"].flatMap((key) => [...add(["PFADD", key], size, (n) => [key + n])]);
+const counters = (size: number, names = ["a", "b", "c"]) =>
+  names.flatMap((key) => [...add(["PFADD", key], size, (n) => [key + n])]);
+const oneCounter = (size: number) => counters(size, ["a"]);
 const stream = (size: number): Words[] => [
   ...times(size, (n) => ["XADD", "s", `${n + 1}-0`, "user", n, "event", "click"]),
   ["XGROUP", "CREATE", "s", "group", "$"],
@@ -137,7 +163,7 @@ export const WORKLOADS: readonly Workload[] = [
   write("setbit", BYTES, bitmaps, (size, n) =>
     [0, 1].map((bit) => ["SETBIT", "a", drawn(n, size * 8), bit]),
   ),
-  write("pfadd", FEW, counters, (_size, n) => [
+  write("pfadd", FEW, oneCounter, (_size, n) => [
     ["PFADD", "a", member(n)],
     ["INCR", "n"],
   ]),
@@ -166,20 +192,20 @@ export const WORKLOADS: readonly Workload[] = [
   whole(read("lrange", WHOLE, list, () => ["LRANGE", "l", 0, -1])),
   whole(read("sort", WHOLE, list, () => ["SORT_RO", "l"])),
 
-  read("sismember", FEW, sets, (size, n) => ["SISMEMBER", "a", member(drawn(n, 2 * size))]),
-  write("sadd-srem", FEW, sets, (_size, n) =>
+  read("sismember", FEW, oneSet, (size, n) => ["SISMEMBER", "a", member(drawn(n, 2 * size))]),
+  write("sadd-srem", FEW, oneSet, (_size, n) =>
     ["SADD", "SREM"].map((name) => [name, "a", `new:${n}`]),
   ),
   whole(read("smembers", WHOLE, sets, () => ["SMEMBERS", "a"])),
   whole(read("sinter", WHOLE, sets, () => ["SINTER", "a", "b"])),
   whole(read("sunion", WHOLE, sets, () => ["SUNION", "a", "b"])),
 
-  write("zadd", FEW, ranks, (size, n) => [
+  write("zadd", FEW, oneRanking, (size, n) => [
     ["ZINCRBY", "a", 1 + drawn(n, 1000), member(drawn(n, size))],
   ]),
-  read("zrank", FEW, ranks, (size, n) => ["ZRANK", "a", member(drawn(n, size))]),
+  read("zrank", FEW, oneRanking, (size, n) => ["ZRANK", "a", member(drawn(n, size))]),
   whole(read("zrange", WHOLE, ranks, () => ["ZRANGE", "a", 0, -1, "WITHSCORES"])),
-  write("zpopmin", FEW, ranks, (_size, n) => [
+  write("zpopmin", FEW, oneRanking, (_size, n) => [
     ["ZADD", "a", -1, `new:${n}`],
     ["ZPOPMIN", "a"],
   ]),
@@ -187,7 +213,7 @@ export const WORKLOADS: readonly Workload[] = [
     write(
       "zremrangebyscore",
       [10, 1000],
-      () => ranks(10_000),
+      () => oneRanking(10_000),
       (size) => [
         ["ZADD", "a", ...times(size, (at) => [-1 - at, `new:${at}`]).flat()],
         ["ZREMRANGEBYSCORE", "a", "-inf", -1],
@@ -301,3 +327,8 @@ export const GROWTH_WORKLOADS: readonly Workload[] = [
     ),
   ),
 ];
+
+/** The BullMQ workload: a producer adds this bulk again and again, and one worker completes the jobs. */
+export const JOB_BULK = times(100, (id) => ({ name: "job", data: { id, to: "user" } }));
+export const JOB_RESULT = "done";
+export const WORKER_OPTIONS = { concurrency: 50, removeOnComplete: { count: 100 } } as const;

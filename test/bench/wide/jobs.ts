@@ -15,6 +15,7 @@ import type { PeerSet } from "../peers/peer-set.ts";
 import { infoField, waitUntil } from "../peers/peer.ts";
 import { respCall } from "../peers/resp-call.ts";
 import { fillAndKill, restartedFerrite, restartedRedis, timeRestart } from "../scale/restart.ts";
+import { JOB_BULK, JOB_RESULT, WORKER_OPTIONS } from "./commands.ts";
 import { Connection, pipelineOf, rateOf, type Words } from "./pipelined.ts";
 
 export interface JobRun {
@@ -65,17 +66,16 @@ const bullmq: Job = async ({ port, scale }) => {
   const connection = { host: "127.0.0.1", port };
   const count = Math.ceil((QUEUED_JOBS * scale) / 100) * 100;
   const queue = new Queue("jobs", { connection });
-  const options = { connection, concurrency: 50, removeOnComplete: { count: 100 } };
-  const worker = new Worker("jobs", () => Promise.resolve("done"), options);
+  const options = { connection, ...WORKER_OPTIONS };
+  const worker = new Worker("jobs", () => Promise.resolve(JOB_RESULT), options);
   const finished = Promise.withResolvers<void>();
   let completed = 0;
   worker.on("completed", () => (++completed === count ? finished.resolve() : undefined));
   worker.on("error", finished.reject);
-  const jobs = Array.from({ length: 100 }, (_, id) => ({ name: "job", data: { id, to: "user" } }));
   try {
     await once(worker, "ready");
     return await perSecond(count, async () => {
-      for (let added = 0; added < count; added += jobs.length) await queue.addBulk(jobs);
+      for (let added = 0; added < count; added += JOB_BULK.length) await queue.addBulk(JOB_BULK);
       await finished.promise;
     });
   } finally {

@@ -11,16 +11,16 @@ import { parseArgs } from "node:util";
 import { PeerSet } from "../peers/peer-set.ts";
 import { respCall } from "../peers/resp-call.ts";
 import { median } from "../statistics.ts";
-import { GROWTH_WORKLOADS, WORKLOADS, type Workload } from "./commands.ts";
+import {
+  GROWTH_WORKLOADS,
+  pipelinesOf,
+  stepsPerPipeline,
+  WORKLOADS,
+  type Workload,
+} from "./commands.ts";
 import { GROWTH_JOBS, JOBS, type JobRun } from "./jobs.ts";
 import { measureLatency } from "./latency.ts";
-import { Connection, pipelineOf, rateOf, type Pipeline } from "./pipelined.ts";
-
-const STEPS_MAX = 100;
-/** A pipeline of a workload that grows with its size covers about this many elements. */
-const PIPELINE_ELEMENTS = 20_000;
-const PREPARED_BYTES_MAX = 32 * 1024 * 1024;
-const PREPARED_PIPELINES_MAX = 200;
+import { Connection, rateOf } from "./pipelined.ts";
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -55,20 +55,15 @@ async function jobRun(isFerrite: boolean, factor = 1): Promise<JobRun> {
 /** Fills and warms up a server, and returns a function that measures the steps per second. */
 async function prepare(
   stack: DisposableStack,
-  { fill, step, writes, grows = Infinity }: Workload,
+  workload: Workload,
   size: number,
   isFerrite: boolean,
 ): Promise<() => Promise<number>> {
   const connection = stack.use(await Connection.open(await emptyServer(isFerrite)));
-  await connection.sendAll(fill?.(size) ?? []);
-  const length = Math.min(Math.ceil((PIPELINE_ELEMENTS * grows) / size), STEPS_MAX);
-  const wait = writes && !isFerrite ? [["WAIT", 1, 0]] : [];
-  const pipelines: Pipeline[] = [];
-  for (let bytes = 0; bytes < PREPARED_BYTES_MAX && pipelines.length < PREPARED_PIPELINES_MAX;) {
-    const steps = Array.from({ length }, (_, at) => step(size, pipelines.length * length + at));
-    pipelines.push(pipelineOf([...steps.flat(), ...wait]));
-    bytes += pipelines.at(-1)!.bytes.length;
-  }
+  await connection.sendAll(workload.fill?.(size) ?? []);
+  const length = stepsPerPipeline(workload, size);
+  const wait = workload.writes && !isFerrite ? [["WAIT", 1, 0]] : [];
+  const pipelines = [...pipelinesOf(workload, size, length, wait)];
   let sent = 0;
   const send = (): Promise<void> => connection.send(pipelines[sent++ % pipelines.length]);
   await rateOf(isFerrite ? warmupMs : roundMs, send);

@@ -22,6 +22,14 @@ export function pipelineOf(commands: readonly Words[]): Pipeline {
   return { bytes: Buffer.from(text, "latin1"), count: commands.length };
 }
 
+/** Splits the commands that create a data set into pipelines. */
+export function* fillPipelines(commands: Iterable<Words>): Generator<Pipeline> {
+  const part: Words[] = [];
+  for (const words of commands)
+    if (part.push(words) === FILL_COMMANDS) yield pipelineOf(part.splice(0));
+  if (part.length > 0) yield pipelineOf(part);
+}
+
 export class Connection implements Disposable {
   readonly #socket: Socket;
   readonly #counter = new ReplyCounter();
@@ -58,10 +66,7 @@ export class Connection implements Disposable {
   }
 
   async sendAll(commands: Iterable<Words>): Promise<void> {
-    const part: Words[] = [];
-    for (const words of commands)
-      if (part.push(words) === FILL_COMMANDS) await this.send(pipelineOf(part.splice(0)));
-    if (part.length > 0) await this.send(pipelineOf(part));
+    for (const pipeline of fillPipelines(commands)) await this.send(pipeline);
   }
 
   [Symbol.dispose](): void {
