@@ -131,7 +131,8 @@ gc!();
 
 const folder = String(native.fork_for_each_request());
 native.dup2(openSync(`${folder}/code.map`, "w"), codeMap);
+const counted = readTrace(`${folder}/counted`);
 replay(readTrace(`${folder}/warmup`));
-writeFileSync(`${folder}/result.json`, JSON.stringify(count(readTrace(`${folder}/counted`))));
+writeFileSync(`${folder}/result.json`, JSON.stringify(count(counted)));
 // An ordinary exit would wait for threads that only the parent has.
 native._exit(0);

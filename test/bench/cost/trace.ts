@@ -3,7 +3,15 @@
  * (its kind, time,
  * source and length), and `bytes` has what the node has read.
  */
-import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync, writevSync } from "node:fs";
+import {
+  closeSync,
+  fstatSync,
+  mkdirSync,
+  openSync,
+  readSync,
+  writeFileSync,
+  writevSync,
+} from "node:fs";
 import { join } from "node:path";
 
 export const Input = {
@@ -48,7 +56,11 @@ export class TraceWriter {
 }
 
 export function readTrace(folder: string): Trace {
-  const numbers = new Float64Array(new Uint8Array(readFileSync(join(folder, "inputs"))).buffer);
+  // `readFileSync` would leave a boxed number as the offset of Node's buffer pool, and V8 would discard code that uses the pool.
+  const inputsFile = openSync(join(folder, "inputs"), "r");
+  const numbers = new Float64Array(fstatSync(inputsFile).size / Float64Array.BYTES_PER_ELEMENT);
+  readSync(inputsFile, numbers);
+  closeSync(inputsFile);
   const bytesFile = openSync(join(folder, "bytes"), "r");
   return { writtenBytes: numbers[0], inputs: numbers.subarray(1), bytesFile };
 }
