@@ -11,20 +11,26 @@ import { ROWS, selectRows } from "../bench/cost/rows.ts";
 import { renderTable } from "../bench/cost/table.ts";
 
 const RECORDED = { requests: "a", leader: 1000, follower: 500, redis: 400, allocatedBytes: 1000 };
+const MANY = 1_000_000;
 
 it("the cost check accepts a lower cost, and a rise of 3%", () => {
-  expect(rises(RECORDED, { ...RECORDED, leader: 1030, allocatedBytes: 50 })).toEqual([]);
+  expect(rises(RECORDED, { ...RECORDED, leader: 1030, allocatedBytes: 50 }, MANY)).toEqual([]);
+});
+
+it("the cost check ignores one more slab of buffers among the counted requests", () => {
+  expect(rises(RECORDED, { ...RECORDED, allocatedBytes: 1094 }, 1024)).toEqual([]);
+  expect(rises(RECORDED, { ...RECORDED, allocatedBytes: 1095 }, 1024)).toHaveLength(1);
 });
 
 it("the cost check reports each cost that has risen by more than 3%, and a row without figures for its requests", () => {
   const risen = { ...RECORDED, leader: 1031, follower: 516, allocatedBytes: 1031 };
-  expect(rises(RECORDED, risen)).toEqual([
+  expect(rises(RECORDED, risen, MANY)).toEqual([
     "leader rose from 1000 to 1031",
     "follower rose from 500 to 516",
     "allocatedBytes rose from 1000 to 1031",
   ]);
-  expect(rises(undefined, RECORDED)).toEqual(["no figures are recorded"]);
-  expect(rises(RECORDED, { ...RECORDED, requests: "b" })).toEqual([
+  expect(rises(undefined, RECORDED, MANY)).toEqual(["no figures are recorded"]);
+  expect(rises(RECORDED, { ...RECORDED, requests: "b" }, MANY)).toEqual([
     "the figures are for other requests",
   ]);
 });
@@ -69,6 +75,7 @@ it("the table begins with the worst ratio, and its mean covers only the command 
   const results = Object.entries(leaders).map(([name, leader]) => ({
     row: selectRows([name])[0],
     cost: { ...RECORDED, leader, redis: name === "bullmq" ? 320 : 400 },
+    requestCount: MANY,
     recorded: RECORDED,
     baseline: { ...RECORDED, leader: 1600 },
     functions: new Map(),

@@ -30,8 +30,8 @@ export interface Figures {
 }
 
 const RISE_MAX = 0.03;
-/** Some rows allocate so little that one more object for each pipeline would exceed `RISE_MAX`. */
-const IGNORED_BYTES = 8;
+/** Node.js allocates small buffers in slabs of this size, and any change can move one slab into the counted requests. */
+const SLAB_BYTES = 64 * 1024;
 
 export function readFigures(file: string): Figures {
   return JSON.parse(readFileSync(file, "utf8"));
@@ -51,12 +51,13 @@ export function recordRow(
 }
 
 /** Returns one message for each figure that has risen by more than `RISE_MAX`. */
-export function rises(recorded: Cost | undefined, measured: Cost): string[] {
+export function rises(recorded: Cost | undefined, measured: Cost, requestCount: number): string[] {
   if (recorded === undefined) return ["no figures are recorded"];
   if (recorded.requests !== measured.requests) return ["the figures are for other requests"];
   return (["leader", "follower", "allocatedBytes"] as const).flatMap((figure) => {
     const [before = 0, now = 0] = [recorded[figure], measured[figure]];
-    const allowed = Math.max(before * RISE_MAX, figure === "allocatedBytes" ? IGNORED_BYTES : 0);
+    const allowed =
+      before * RISE_MAX + (figure === "allocatedBytes" ? SLAB_BYTES / requestCount : 0);
     return now - before > allowed ? [`${figure} rose from ${before} to ${now}`] : [];
   });
 }

@@ -100,14 +100,16 @@ async function countInstructions(rows: readonly Row[], folder: string): Promise<
       console.error(failures.at(-1));
     },
     measured(result) {
-      const { row, cost, recorded } = result;
+      const { row, cost, recorded, requestCount } = result;
       results.push(result);
       console.error(`${results.length}/${rows.length} ${row.name}: ${cost.leader}`);
       if (baseline) recordRow(BASELINE_FILE, names, row.name, cost, commit);
       if (record) recordRow(FIGURES_FILE, names, row.name, cost);
       if (baseline || record || !isStandard) return;
       const advice = `If that is intended, run pnpm bench cost --record ${row.name}`;
-      failures.push(...rises(recorded, cost).map((rise) => `${row.name}: ${rise}. ${advice}`));
+      failures.push(
+        ...rises(recorded, cost, requestCount).map((rise) => `${row.name}: ${rise}. ${advice}`),
+      );
     },
   });
   console.log(`\n${renderTable(results, functionCount)}`);

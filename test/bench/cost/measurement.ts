@@ -65,7 +65,7 @@ export async function measureRows(
       const { instructions: leader, allocatedBytes, functions } = counts.leader!;
       const follower = counts.follower?.instructions;
       const cost = { requests, leader, follower, redis: redis!, allocatedBytes };
-      options.measured({ row, cost, recorded, baseline, functions });
+      options.measured({ row, cost, requestCount: script.requests, recorded, baseline, functions });
     });
   }
 

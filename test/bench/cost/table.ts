@@ -5,6 +5,7 @@ import type { Row } from "./rows.ts";
 export interface Result {
   readonly row: Row;
   readonly cost: Cost;
+  readonly requestCount: number;
   readonly recorded: Cost | undefined;
   /** Absent if the baseline was recorded with other requests. */
   readonly baseline: Cost | undefined;
