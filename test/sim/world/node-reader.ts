@@ -20,7 +20,15 @@ export function askNode(node: SimNode, words: readonly string[]): SimReply {
   const reply = new RespReply();
   const command = table.lookup(argv) as ReadCommand;
   node.cold.peek(() =>
-    command.run({ argv, reply, keyspace, searchIndexes, nowMs: 0, random: () => 0 }),
+    command.run({
+      argv,
+      reply,
+      keyspace,
+      searchIndexes,
+      nowMs: 0,
+      nowMicroseconds: () => 0,
+      random: () => 0,
+    }),
   );
   return new ReplyReader().push(reply.takePending())[0];
 }

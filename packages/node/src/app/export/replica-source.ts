@@ -12,7 +12,11 @@ import type {
 } from "../../cluster/replica/replica-view.ts";
 import { NODE_ACTOR_ID } from "../../engine/state-machine/batch.ts";
 import type { FeedListener } from "../../engine/state-machine/feed/change-feed.ts";
-import { encodeInternalWrite, InternalWrite } from "../../engine/state-machine/internal-writes.ts";
+import {
+  encodeInternalWrite,
+  FEED_GETACK,
+  InternalWrite,
+} from "../../engine/state-machine/internal-writes.ts";
 import { OmissionCounts } from "./snapshot-rdb.ts";
 import { drained, RdbSender, SyncRefused, type RdbDownloadPorts } from "./rdb-download.ts";
 
@@ -95,6 +99,8 @@ export class ReplicaSource implements ReplicaSourceView, FeedListener {
   /** The kinds of skipped writes that were logged since the last replica came. */
   readonly #logged = new Set<string>();
   readonly #counts = { fullSyncs: 0, partialSyncs: 0, skipped: 0 };
+  /** Each of these checks whether a WAIT can end. */
+  readonly #waits = new Set<() => void>();
   #timer: NodeJS.Timeout | undefined;
   #sleepers: (() => void)[] = [];
 
@@ -132,6 +138,45 @@ export class ReplicaSource implements ReplicaSourceView, FeedListener {
     link.acknowledged = offset;
     link.heardAtMs = performance.now();
     this.#wake();
+    for (const check of this.#waits) check();
+  }
+
+  get replicaCount(): number {
+    return this.#links.size === 0 ? 0 : this.#replicas().length;
+  }
+
+  awaitReplicas(wanted: number, timeoutMs: number, done: (count: number) => void): () => void {
+    const { replica } = this.#ports;
+    let goal: { readonly id: string; readonly offset: number } | null = null;
+    const count = (): number => {
+      if (goal === null || goal.id !== this.#backlog.id) return 0;
+      const { offset } = goal;
+      return this.#replicas().filter(
+        (link) => link.state === "online" && link.acknowledged >= offset,
+      ).length;
+    };
+    const cancel = (): void => {
+      clearTimeout(timer);
+      this.#waits.delete(check);
+    };
+    const end = (): void => {
+      cancel();
+      done(count());
+    };
+    const check = (): void => {
+      if (count() >= wanted) end();
+    };
+    const timer = timeoutMs === Infinity ? undefined : setTimeout(end, timeoutMs);
+    this.#waits.add(check);
+    // The stream grows at the end of an entry, so the offset within this write's entry covers all earlier writes, but not GETACK itself.
+    const noteGoal = (): void => void (goal = replica.machine.changes.feed?.record() ?? null);
+    this.#renew([FEED_GETACK], noteGoal).catch((error: unknown) => {
+      this.#ports.logger.warn(
+        { err: error },
+        "this node cannot ask Redis replicas for their offsets, so WAIT does not count them",
+      );
+    });
+    return cancel;
   }
 
   facts(): FeedFacts {
@@ -301,17 +346,20 @@ export class ReplicaSource implements ReplicaSourceView, FeedListener {
     });
   }
 
-  /** Starts the stream on all nodes, or adds a ping to it. @throws SyncRefused */
-  #renew(): Promise<void> {
+  /** Starts the stream on all nodes, or adds a ping to it. `onApplied` runs within the write's entry. @throws SyncRefused */
+  #renew(moreWords: readonly string[] = [], onApplied?: () => void): Promise<void> {
     const write = encodeInternalWrite(InternalWrite.RenewFeed, [
       randomBytes(ID_BYTES).toString("hex"),
+      ...moreWords,
     ]);
     const { replica } = this.#ports;
     const from = { userId: NODE_ACTOR_ID, aclRevision: replica.machine.users.revision };
     return new Promise((resolve, reject) => {
-      const client = new InternalClient((outcome) =>
-        outcome.ok ? resolve() : reject(new SyncRefused(outcome.errorText)),
-      );
+      const client = new InternalClient((outcome) => {
+        if (!outcome.ok) return reject(new SyncRefused(outcome.errorText));
+        onApplied?.();
+        return resolve();
+      });
       const refusal = replica.resubmit(write, client, from);
       if (refusal !== null) reject(new SyncRefused(refusal));
     });

@@ -62,13 +62,19 @@ export interface FeedFacts {
 }
 
 /** This node as the source of Redis replicas. */
+/** This node as the source of Redis replicas, which app/export implements. */
 export interface ReplicaSourceView {
   sync(request: SyncRequest): void;
   acknowledge(client: SyncRequest["client"], offset: number): void;
+  /** The number of Redis replicas that follow this node. */
+  readonly replicaCount: number;
+  /**
+   * Calls `done` once, with the number of these replicas that have all writes which this node has applied so far: when there are `wanted`
+   * of them, or after `timeoutMs`. It is never called synchronously. Returns a function that cancels the wait.
+   */
+  awaitReplicas(wanted: number, timeoutMs: number, done: (count: number) => void): () => void;
   facts(): FeedFacts;
 }
-
-/** This node as the source of Redis replicas, which app/export implements. */
 
 /** How far a standby node is behind the leader's commit index. */
 export interface StandbyLag {

@@ -255,6 +255,8 @@ export interface KeyContext {
   readonly keyspace: KeyspaceApi;
   /** In a write: the entry's time, equal on every node. In a read: this node's view of the leader's clock. */
   readonly nowMs: number;
+  /** The request's own time, which is later than that of every write before it. Only scripts read it, with TIME. */
+  nowMicroseconds(): number;
   /** In a write: pseudo-random in [0, 1), seeded by the entry, equal on every node. */
   random(): number;
   /** Set by CLIENT NO-TOUCH: reads do not count as key accesses for eviction. */

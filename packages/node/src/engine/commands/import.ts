@@ -71,7 +71,8 @@ const scanAll: ReadCommand = read("ferrite.import|scan", IMPORT, {
       argv.push(given.starts[index], given.ends[index]);
     }
     const random = (): number => context.random();
-    scan.run({ argv, reply, keyspace, searchIndexes, slots, random, nowMs: BEFORE_EXPIRY_MS });
+    const time = { nowMs: BEFORE_EXPIRY_MS, nowMicroseconds: () => context.nowMicroseconds() };
+    scan.run({ argv, reply, keyspace, searchIndexes, slots, random, ...time });
   },
 });
 

@@ -13,6 +13,7 @@ import {
   LEVEL_0_2,
   LEVEL_0_3,
   LEVEL_0_4,
+  LEVEL_0_5,
   LEVEL_FIRST_RELEASE,
 } from "../feature-level.ts";
 
@@ -131,6 +132,17 @@ export const skipsLostTokens: Rule = (level) => level >= LEVEL_0_4;
  * and HELP. Before, they were those of Redis 7.0.
  */
 export const hasRedis88Texts: ReplyRule = (level = FEATURE_LEVEL_MAX) => level >= LEVEL_0_4;
+
+// Since release 0.5.0.
+
+/** Each request that calls TIME in a script gets its own microsecond. Before, TIME had the whole milliseconds of the batch. */
+export const hasRequestTimes: Rule = (level) => level >= LEVEL_0_5;
+
+/** UNLOCK returns 0 if the lock is not held. Before, it returned 1. */
+export const reportsLostLocks: Rule = (level) => level >= LEVEL_0_5;
+
+/** A renewal of the replication stream can ask the replicas for their offsets. Before, it always sent PING. */
+export const asksForOffsets: Rule = (level) => level >= LEVEL_0_5;
 
 // Until release 0.3.0.
 

@@ -23,12 +23,13 @@ import {
 } from "./command-record.ts";
 import type { ChangeFeed } from "./feed/change-feed.ts";
 import type { KeyChanges } from "./key-changes.ts";
+import { MICROSECONDS_PER_MS, type RequestTimes } from "./request-times.ts";
 import type { WriteClient } from "./write-client.ts";
 import type { Budget } from "./budget/budget.ts";
 import type { SearchIndexes } from "../commands/search-indexes.ts";
 import type { UnnamedKeysView } from "../commands/views/unnamed-keys-view.ts";
 import type { SlotOwnership } from "../shards/shard-state.ts";
-import { hasBudget } from "../replay/level-rules.ts";
+import { hasBudget, hasRequestTimes } from "../replay/level-rules.ts";
 import type { AudienceView, Publication } from "../commands/views/pubsub-view.ts";
 
 /** The mulberry32 generator. The leader chooses the seed for each batch. */
@@ -56,6 +57,7 @@ export class ApplyContext implements WriteContext {
   readonly computations: Computations;
   readonly searchIndexes: SearchIndexes;
   readonly slots: SlotOwnership;
+  readonly requestTimes: RequestTimes;
   readonly #budget: Budget;
   readonly #members: { readonly level: number };
   /**
@@ -83,7 +85,10 @@ export class ApplyContext implements WriteContext {
   constructor(
     keyspace: KeyspaceApi,
     reply: Reply,
-    parts: Pick<ApplyContext, "changes" | "scripts" | "computations" | "searchIndexes"> & {
+    parts: Pick<
+      ApplyContext,
+      "changes" | "scripts" | "computations" | "searchIndexes" | "requestTimes"
+    > & {
       readonly budget: Budget;
       readonly shards: SlotOwnership;
       readonly members: { readonly level: number };
@@ -98,6 +103,7 @@ export class ApplyContext implements WriteContext {
     this.computations = parts.computations;
     this.searchIndexes = parts.searchIndexes;
     this.slots = parts.shards;
+    this.requestTimes = parts.requestTimes;
   }
 
   get featureLevel(): number {
@@ -137,6 +143,11 @@ export class ApplyContext implements WriteContext {
 
   get lookups(): LookupCounters | undefined {
     return this.client?.lookups;
+  }
+
+  nowMicroseconds(): number {
+    if (hasRequestTimes(this.#members.level)) return this.requestTimes.read(this.nowMs);
+    return Math.floor(this.nowMs) * MICROSECONDS_PER_MS;
   }
 
   random(): number {

@@ -135,6 +135,7 @@ export class AtomicRequests {
   rewind(context: ApplyContext): void {
     this.#rollBack(context, true);
     context.entryRandom.state = this.#randomState;
+    context.requestTimes.current = 0;
   }
 
   /**

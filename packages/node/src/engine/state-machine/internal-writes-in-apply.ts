@@ -7,6 +7,7 @@ import { BatchKind, NODE_ACTOR_ID, uuidText, uuidBytes } from "./batch.ts";
 import { unreadableEntry, checkLevel, ReplicaError } from "./errors.ts";
 import { ChangeFeed } from "./feed/change-feed.ts";
 import {
+  FEED_GETACK,
   InternalWrite,
   readInternalWrite,
   applyUsersWrite,
@@ -20,7 +21,7 @@ import { withSharedSettings } from "../shards/map-changes.ts";
 import { ALL_SLOTS, formatSlots } from "../shards/slots.ts";
 import { watchingRule, applyShardWrite } from "./shards/shards-in-apply.ts";
 import type { ReplicatedState } from "./replicated-state.ts";
-import { changesMembers, defaultsToLeaseReads } from "../replay/level-rules.ts";
+import { asksForOffsets, changesMembers, defaultsToLeaseReads } from "../replay/level-rules.ts";
 import type { Departures } from "../membership/members-table.ts";
 
 /** An error reply, a count, or null for OK. */
@@ -71,7 +72,7 @@ function runForNode(machine: ReplicatedState, words: readonly string[], index: n
     case InternalWrite.Subscribers:
       return machine.scripts.subscribers.apply(words.slice(1));
     case InternalWrite.RenewFeed:
-      return renewFeed(machine, words[1]);
+      return renewFeed(machine, words[1], words[2] === FEED_GETACK);
     case InternalWrite.Anchor:
       return machine.anchors.apply(originKey, words, machine.configuration);
     default:
@@ -111,11 +112,12 @@ function checkFeedSetting({ changes, settings }: ReplicatedState): void {
   if (changes.feed?.hasJson === (settings.current.replicatesJson !== "yes")) changes.endFeed();
 }
 
-function renewFeed(machine: ReplicatedState, id: string): Outcome {
+function renewFeed(machine: ReplicatedState, id: string, isForWait: boolean): Outcome {
   const { changes, keyspace, scripts, settings, timeMs } = machine;
   const hasJson = settings.current.replicatesJson === "yes";
   const first = { id, offset: 0, renewedAtMs: timeMs, hasJson };
-  (changes.feed ??= new ChangeFeed(first, keyspace, scripts.libraries)).renew(timeMs);
+  changes.feed ??= new ChangeFeed(first, keyspace, scripts.libraries);
+  changes.feed.renew(timeMs, isForWait && asksForOffsets(machine.members.level));
   return null;
 }
 

@@ -38,7 +38,7 @@ export const InternalWrite = {
   GiveBack: "waiting.return",
   /** The subscriber counts of a node (subscriber-table.ts), from feature level 12. */
   Subscribers: "subscribers",
-  /** A node has a Redis replica (feed/change-feed.ts), from feature level 12. The word is the ID for a new stream. */
+  /** A node has a Redis replica (feed/change-feed.ts), from feature level 12. The words are the ID for a new stream and, for WAIT, `FEED_GETACK`. */
   RenewFeed: "feed.renew",
   /** Writes of a sharded cluster (shards/shard-writes.ts). */
   Shard: "shard",
@@ -53,6 +53,8 @@ export const InternalWrite = {
   RaiseLevel: "cluster.level",
 } as const;
 export type InternalWrite = (typeof InternalWrite)[keyof typeof InternalWrite];
+
+export const FEED_GETACK = "getack";
 
 /** @throws RangeError if a word has a character above 0xff, which latin1 encoding would alter */
 export function encodeInternalWrite(name: InternalWrite, words: readonly string[]): Buffer {

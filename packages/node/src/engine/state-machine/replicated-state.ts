@@ -14,6 +14,7 @@ import { BEFORE_EXPIRY_MS } from "../commands/import.ts";
 import { ImportTable } from "./imports-in-apply.ts";
 import { KeyChanges } from "./key-changes.ts";
 import { CommandsOfLevel, Scripts } from "./scripts/scripts.ts";
+import { RequestTimes } from "./request-times.ts";
 import { Sessions } from "./sessions.ts";
 import { WaitingService } from "./waiting-service.ts";
 import { WriteCheck, type AccessPorts } from "./write-check.ts";
@@ -69,6 +70,7 @@ export class ReplicatedState {
   readonly searchIndexes: SearchIndexes;
   readonly shards: ShardState = new ShardState();
   readonly imports: ImportTable = new ImportTable();
+  readonly requestTimes: RequestTimes = new RequestTimes();
   readonly supportedLevel: number;
   readonly table: WriteLookup;
   /** The entry that upgraded an existing cluster to the level of this version, if this machine has applied it. Otherwise 0. */
@@ -152,8 +154,8 @@ export class ReplicatedState {
   }
 
   /**
-   * Moves the state's time forward when this shard takes over slots from one whose clock is ahead. Call it only during
-   * apply.
+   * Moves the state's time forward when this shard takes over slots from one whose clock is ahead, or when requests have used up
+   * the microseconds of a millisecond. Call it only during apply.
    */
   advanceTime(timeMs: number): void {
     if (timeMs <= this.timeMs) return;

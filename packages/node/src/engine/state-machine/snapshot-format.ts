@@ -107,7 +107,7 @@ export class SnapshotReader {
 /** Each of these is validated by the module that restores it (`restoreParts`). */
 const OPTIONAL_PARTS = (
   "members settings waiting scripts subscribers computations searchIndexes imports shard cold " +
-  "feed hashSeed changes"
+  "feed hashSeed changes requestMicroseconds"
 ).split(" ") as (keyof StateHeader)[];
 
 function checkHeader(value: unknown): StateHeader {
@@ -123,6 +123,8 @@ function checkHeader(value: unknown): StateHeader {
   if (typeof users !== "object" || users === null) throw badHeader("lacks the users");
   if (hashSeed !== undefined && !(Number.isSafeInteger(hashSeed) && hashSeed >= 0))
     throw badHeader("holds a seed that is none");
+  if (!Number.isSafeInteger(header.requestMicroseconds ?? 0))
+    throw badHeader("holds an invalid time of a request");
   if (!Array.isArray(anchors) || !anchors.every(isAnchorRecord))
     throw badHeader("holds an anchor that is none");
   const optional = OPTIONAL_PARTS.filter((name) => header[name] !== undefined);
@@ -156,6 +158,8 @@ function badHeader(fault: string): ReplicaError {
 export interface StateHeader {
   readonly sessions: ReturnType<Sessions["records"]>;
   readonly timeMs: number;
+  /** See `RequestTimes.latest`. Absent until a script has called TIME. */
+  readonly requestMicroseconds?: number;
   readonly users: UserTableRecord;
   readonly anchors: readonly AnchorRecord[];
   /** See `Anchors.nameKey`. */
@@ -192,6 +196,7 @@ export function headerOf(parts: ReplicatedState): StateHeader {
   const header: { [Part in keyof StateHeader]: StateHeader[Part] | null | undefined } = {
     sessions: parts.sessions.records(),
     timeMs: parts.timeMs,
+    requestMicroseconds: parts.requestTimes.latest || null,
     users: parts.users.record(),
     anchors: parts.anchors.records(),
     auditNameKey: parts.anchors.nameKey,
@@ -261,6 +266,7 @@ export function partsHash(parts: ReplicatedState): string {
     named("shard", parts.shards.record),
     named("cold", parts.keyspace.cold.segments.digest()),
     named("feed", parts.changes.feed?.record() ?? null),
+    named("requestMicroseconds", parts.requestTimes.latest || null),
   ];
   // Empty parts are omitted, so that the hash matches that of versions without them.
   const small = canonicalJson(all.filter((part) => part !== null));

@@ -104,6 +104,7 @@ export class StateMachine extends ReplicatedState {
     restoreParts(this, header);
     this.#followLevel();
     this.timeMs = header.timeMs;
+    this.requestTimes.latest = header.requestMicroseconds ?? 0;
     this.appliedIndex = at.index;
     this.appliedTerm = at.term;
     this.configuration = at.configuration;
@@ -213,6 +214,10 @@ export class StateMachine extends ReplicatedState {
       begun.reply = null;
       begun.ran++;
       this.changes.feed?.endRequest();
+      if (this.requestTimes.current !== 0) {
+        this.advanceTime(this.requestTimes.finish());
+        place.timeMs = this.timeMs;
+      }
       if (this.context.audience.awaitsMessage) {
         this.context.audience.awaitsMessage = false;
         this.listener.awaitsMessage?.(place.node);

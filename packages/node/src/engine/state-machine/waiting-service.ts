@@ -48,7 +48,7 @@ export interface ServiceParts extends CommandsInApplyParts {
 /** The log position at which waiters are served. `node` is the entry's origin, or "" for an entry of the leader itself. */
 export interface ServicePlace {
   readonly index: number;
-  readonly timeMs: number;
+  timeMs: number;
   readonly node: string;
 }
 

@@ -161,6 +161,7 @@ export class Evaluator {
       reply: this.reply,
       keyspace: this.keyspace,
       nowMs: this.#options.nowMs(),
+      nowMicroseconds: () => Math.floor(this.#options.nowMs()) * 1000,
       random: this.#options.random ?? (() => 0.5),
       lookups: this.lookups,
       lacksMemory: false,

@@ -64,7 +64,7 @@ describe("locks", () => {
     expect(ask("PTTL", "l")).toBe(":9000");
     expect(ask("UNLOCK", "l", "bob")).toBe("-DISTLOCK caller is not the lock owner");
     expect(ask("UNLOCK", "l", "ann")).toBe(":1");
-    expect([ask("UNLOCK", "l", "ann"), ask("EXISTS", "l")]).toEqual([":1", ":0"]);
+    expect([ask("UNLOCK", "l", "ann"), ask("EXISTS", "l")]).toEqual([":0", ":0"]);
     expect(ask("EXTEND", "l", "ann", "1")).toBe("-DISTLOCK lock does not exist or has expired");
   });
 

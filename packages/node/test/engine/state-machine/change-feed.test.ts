@@ -9,6 +9,7 @@ import {
 } from "../../../src/engine/state-machine/feed/change-feed.ts";
 import {
   encodeInternalWrite,
+  FEED_GETACK,
   InternalWrite,
 } from "../../../src/engine/state-machine/internal-writes.ts";
 import { ColdMachine, transaction } from "./cold-machine.ts";
@@ -110,6 +111,11 @@ it("setting repl-json interrupts the replication stream, and the next stream con
   const change = encodeInternalWrite(InternalWrite.ChangeSettings, ["repl-json", "yes"]);
   expect(effectsOf(change)).toEqual(["(interrupted)"]);
   expect(effectsOf(renew("second"), "JSON.SET doc $ [1]")).toEqual(["PING", "JSON.SET doc $ [1]"]);
+});
+
+it("a renewal for WAIT asks the replicas for their offsets", () => {
+  const forWait = encodeInternalWrite(InternalWrite.RenewFeed, ["ignored", FEED_GETACK]);
+  expect(fed().effectsOf(forWait)).toEqual(["REPLCONF GETACK *"]);
 });
 
 it("the replication stream ends when no node has renewed it for an hour, and the next renewal starts a stream with a new ID", () => {

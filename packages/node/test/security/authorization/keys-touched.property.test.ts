@@ -197,6 +197,7 @@ function run(command: KeyCommand, argv: Argv): { touched: WatchedKeyspace; reply
     reply,
     keyspace: touched.api,
     nowMs: NOW_MS,
+    nowMicroseconds: () => NOW_MS * 1000,
     random: () => 0.5,
     userId: 0,
     lacksMemory: false,

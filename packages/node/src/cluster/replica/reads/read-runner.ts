@@ -21,6 +21,7 @@ import { OverBudget } from "../../../engine/commands/views/budget-view.ts";
 import type { Budget } from "../../../engine/state-machine/budget/budget.ts";
 import { COLD_UNREADABLE } from "../../../engine/commands/error-texts.ts";
 import { isColdUnreadable } from "../../../engine/state-machine/errors.ts";
+import { RequestTimes } from "../../../engine/state-machine/request-times.ts";
 import type { ClusterSettings } from "../../../engine/state-machine/cluster-settings.ts";
 import type { StateMachine } from "../../../engine/state-machine/state-machine.ts";
 import type { SearchIndexes } from "../../../engine/commands/search-indexes.ts";
@@ -58,6 +59,9 @@ export class ReadRunner implements KeyContext {
   readonly #line: ReadLine = new ReadLine();
   readonly #awaitedArgv: Argv = new ArgvClass();
   readonly #ceilingBytes: () => number;
+  /** The times of this node's read-only scripts. */
+  readonly #times: RequestTimes = new RequestTimes();
+  #writeTimes!: RequestTimes;
 
   constructor(machine: StateMachine, random: () => number, ceilingBytes: () => number) {
     this.random = random;
@@ -67,6 +71,12 @@ export class ReadRunner implements KeyContext {
 
   get searchDialect(): number {
     return this.clusterSettings.current.searchDialect;
+  }
+
+  nowMicroseconds(): number {
+    const times = this.#times;
+    times.latest = Math.max(times.latest, this.#writeTimes.latest);
+    return times.read(this.nowMs);
   }
 
   searchWith(elements: ElementSearchView, documents: DocumentSearchView): void {
@@ -79,6 +89,7 @@ export class ReadRunner implements KeyContext {
     this.keyspace = machine.keyspace;
     this.searchIndexes = machine.searchIndexes;
     this.slots = machine.shards;
+    this.#writeTimes = machine.requestTimes;
     this.clusterSettings = machine.settings;
     this.budget = machine.budget.withCeiling(this.#ceilingBytes);
   }
@@ -112,6 +123,7 @@ export class ReadRunner implements KeyContext {
       if (output !== null) output.budget = null;
       if (database !== before) keyspace.database = before;
       this.reader = undefined;
+      if (this.#times.current !== 0) this.#times.finish();
       budget.release();
     }
   }

@@ -1,5 +1,6 @@
 /** The lock commands of FerricStore. A lock is an expiring string whose value is its owner. */
 import type { EntryRef } from "@ferrite/storage";
+import { reportsLostLocks } from "../../replay/level-rules.ts";
 import { keyAt, write } from "../builders.ts";
 import { basicCost } from "../costs.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
@@ -54,8 +55,8 @@ export const lock: WriteCommand = write("lock", FERRICSTORE, {
 
 export const unlock: WriteCommand = write("unlock", FERRICSTORE, {
   summary:
-    "Releases a lock. Returns 1, even if the lock is not held, or an error if another owner " +
-    "holds it",
+    "Releases a lock. Returns 1, or 0 if the lock is free or has expired, or an error if " +
+    "another owner holds it",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete")],
   syntax: "key owner",
@@ -64,10 +65,9 @@ export const unlock: WriteCommand = write("unlock", FERRICSTORE, {
     const { argv, keyspace, nowMs, reply } = context;
     const ref = ownLock(context);
     if (ref === null) return;
-    if (ref !== 0) {
-      keyspace.remove(argv.buffer, argv.starts[1], argv.ends[1], nowMs);
-      context.changed(1, KeyEvent.Generic, "del");
-    }
+    if (ref === 0) return reply.integer(reportsLostLocks(context.featureLevel) ? 0 : 1);
+    keyspace.remove(argv.buffer, argv.starts[1], argv.ends[1], nowMs);
+    context.changed(1, KeyEvent.Generic, "del");
     reply.integer(1);
   },
 });

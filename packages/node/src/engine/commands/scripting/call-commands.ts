@@ -47,8 +47,8 @@ function callFacts(
 export const evalCommand: WriteCommand = write("eval", callFacts("script", "RW"), {
   summary: "Runs a Lua script",
   differs:
-    "runs on every node at its position in the Raft log. `TIME` returns the timestamp of the " +
-    "log entry, node-specific and connection-specific commands are rejected, and " +
+    "runs on every node at its position in the Raft log. `TIME` rises strictly " +
+    "along the log, node-specific and connection-specific commands are rejected, and " +
     "`request-work-limit` aborts a script",
   since: "2.6.0",
   run: (context) => runText(context, false),

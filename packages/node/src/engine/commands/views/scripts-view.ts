@@ -13,6 +13,7 @@ export interface ScriptCaller {
   readonly reply: Reply;
   readonly keyspace: KeyspaceApi;
   readonly nowMs: number;
+  nowMicroseconds(): number;
   random(): number;
   readonly skipsTouch?: boolean;
   readonly lookups?: { hits: number; misses: number } | undefined;

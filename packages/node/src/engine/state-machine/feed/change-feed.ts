@@ -17,6 +17,7 @@ const WORD_BYTES = 16;
 const MULTI = encodeRequest(["MULTI"]);
 const EXEC = encodeRequest(["EXEC"]);
 const PING = encodeRequest(["PING"]);
+const GETACK = encodeRequest(["REPLCONF", "GETACK", "*"]);
 
 export interface FeedRecord {
   /** The replication ID. */
@@ -78,10 +79,10 @@ export class ChangeFeed implements EffectsView, Effects {
     return { id, offset, renewedAtMs, hasJson };
   }
 
-  /** A node has a replica. The ping tells all replicas that their source is alive. */
-  renew(timeMs: number): void {
+  /** A node has a replica. Either command tells all replicas that their source is alive. */
+  renew(timeMs: number, wantsOffsets: boolean): void {
     this.renewedAtMs = timeMs;
-    this.#commands.raw(PING);
+    this.#commands.raw(wantsOffsets ? GETACK : PING);
   }
 
   // ---- What apply reports -------------------------------------------------------------------------------------

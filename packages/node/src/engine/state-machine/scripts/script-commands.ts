@@ -436,6 +436,10 @@ class NestedContext implements ScriptContext {
     this.lookups = caller.lookups ?? { hits: 0, misses: 0 };
   }
 
+  nowMicroseconds(): number {
+    return this.#caller!.nowMicroseconds();
+  }
+
   random(): number {
     return this.#caller!.random();
   }

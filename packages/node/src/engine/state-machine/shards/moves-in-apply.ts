@@ -69,7 +69,8 @@ export function applySourceWrite(
     return 0;
   }
   if (outgoing.phase !== "frozen") return OUTDATED;
-  const handover = { timeMs: machine.timeMs, changeCount: machine.changes.stamps.count };
+  const timeMs = machine.requestTimes.unusedMsFrom(machine.timeMs);
+  const handover = { timeMs, changeCount: machine.changes.stamps.count };
   const intact = epoch === undefined ? {} : { intactEpoch: epoch };
   shards.update({
     ...nextEpoch(machine),

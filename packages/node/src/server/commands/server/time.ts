@@ -11,7 +11,7 @@ export const time: EdgeCommand = edge("time", "server", {
   flags: ["loading", "stale", "fast"],
   tips: ["nondeterministic_output"],
   run: ({ reply, server }) => replyTime(reply, server.nowMicroseconds()),
-  runInScript: ({ reply, nowMs }) => replyTime(reply, Math.floor(nowMs) * 1000),
+  runInScript: (context) => replyTime(context.reply, context.nowMicroseconds()),
 });
 
 function replyTime(reply: Reply, microseconds: number): void {

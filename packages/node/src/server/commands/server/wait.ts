@@ -3,6 +3,7 @@ import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import type { CopiesRequest } from "../../../cluster/replica/writes/copy-counts.ts";
 import type { ServerView } from "../server-view.ts";
 import { NOT_AN_INTEGER, UNBLOCKED } from "../../../engine/commands/error-texts.ts";
+import { standbyMembers } from "../../../engine/membership/regions.ts";
 import { parseInt64 } from "../../../engine/commands/arguments/integer.ts";
 
 /** Longer timeouts mean no timeout, because timers hold 31 bits of milliseconds (24 days). */
@@ -16,7 +17,7 @@ export const wait: EdgeCommand = edge("wait", "generic", {
   answersLater: false,
   summary: "Blocks until replicas have received the connection's writes",
   differs:
-    "counts the other nodes that have the write; a quorum already had it when it was " +
+    "counts the other nodes that have the write, and after them this node's Redis replicas; a quorum already had it when it was " +
     "acknowledged. After waiting for all replicas, the write is readable on every node, unless " +
     "a node needs more than the remaining timeout, or one second, to apply it. Scripts cannot call it",
   since: "3.0.0",
@@ -31,7 +32,7 @@ export const wait: EdgeCommand = edge("wait", "generic", {
     if (context.answersNow) return reply.integer(server.replica.countCopies(request.index));
     const state = { answered: false };
     let waiting: { resume(): void } | null = null;
-    const giveUp = waitForReplicas(server, request, (count) => {
+    const giveUp = waitForAll(server, request, (count) => {
       state.answered = true;
       reply.integer(count);
       waiting?.resume();
@@ -48,11 +49,43 @@ export const wait: EdgeCommand = edge("wait", "generic", {
 });
 
 /**
+ * Redis replicas of this node count only after the members, so that they never stand in for a connected member or for a standby.
+ * Returns a function that cancels the wait.
+ */
+function waitForAll(
+  server: ServerView,
+  request: CopiesRequest,
+  done: (count: number) => void,
+): () => void {
+  const { source } = server.replica;
+  const { wanted, timeoutMs } = request;
+  if (source.replicaCount === 0) return waitForMembers(server, request, done);
+  const members = server.replica.members();
+  const standbys = standbyMembers(members).length;
+  const connected = members.filter((member) => member.connected && !member.isSelf).length;
+  const ofMembers = Math.min(
+    wanted,
+    Math.max(connected, standbys > 0 ? members.length - standbys : 0),
+  );
+  const endsAtMs = timeoutMs === 0 ? Infinity : server.nowMs() + timeoutMs;
+  let cancelReplicas: (() => void) | undefined;
+  const cancelMembers = waitForMembers(server, { ...request, wanted: ofMembers }, (count) => {
+    if (count < ofMembers || count >= wanted) return done(count);
+    const leftMs = Math.max(0, endsAtMs - server.nowMs());
+    cancelReplicas = source.awaitReplicas(wanted - count, leftMs, (more) => done(count + more));
+  });
+  return () => {
+    cancelMembers();
+    cancelReplicas?.();
+  };
+}
+
+/**
  * In Redis, a counted replica already serves the write. Here it has stored the write and applies it later. A client
  * that waits for all replicas may read from any of them next, so it also waits until they have applied it. Returns a
  * function that cancels the wait.
  */
-function waitForReplicas(
+function waitForMembers(
   server: ServerView,
   request: CopiesRequest,
   done: (count: number) => void,

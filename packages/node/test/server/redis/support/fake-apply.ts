@@ -22,6 +22,7 @@ import { Budget } from "../../../../src/engine/state-machine/budget/budget.ts";
 import { defaultAgreedSettings } from "../../../../src/engine/commands/agreed-settings.ts";
 import { SearchIndexes } from "../../../../src/engine/commands/search-indexes.ts";
 import { sha1 } from "../../../../src/platform/os/sha1.ts";
+import { RequestTimes } from "../../../../src/engine/state-machine/request-times.ts";
 import { ShardState } from "../../../../src/engine/shards/shard-state.ts";
 
 const LISTENER: ApplyListener = {
@@ -58,6 +59,7 @@ export class FakeApply {
       scripts: this.scripts,
       shards,
       computations: new Computations(),
+      requestTimes: new RequestTimes(),
       searchIndexes,
       budget: new Budget({
         keyspace,

@@ -223,6 +223,7 @@ export class FakeReplica implements WritePath, ReplicaView {
         reply,
         keyspace: this.keyspace,
         nowMs,
+        nowMicroseconds: () => nowMs * 1000,
         random: () => 0,
         searchIndexes: this.#apply.searchIndexes,
         elements: this.elements,
@@ -344,6 +345,8 @@ export class FakeReplica implements WritePath, ReplicaView {
   readonly source: ReplicaView["source"] = {
     sync: (request) => request.answer("ERR there are no snapshots here"),
     acknowledge: () => undefined,
+    replicaCount: 0,
+    awaitReplicas: () => () => undefined,
     facts: () => ({
       stream: null,
       replicas: [],

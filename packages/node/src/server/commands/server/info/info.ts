@@ -26,10 +26,10 @@ export function sentinelSections(sentinel: SentinelView): readonly InfoSection[]
  * so any change to these lines needs a feature level.
  */
 const SECTIONS_IN_SCRIPTS: readonly InfoSection<ScriptContext>[] = [
-  section("Server", ({ nowMs, olderRedis, slots }) => [
-    ["redis_version", olderRedis?.version ?? REDIS_VERSION],
-    ["redis_mode", slots?.isSharded === true ? "cluster" : "standalone"],
-    ["server_time_usec", Math.floor(nowMs) * 1000],
+  section("Server", (context) => [
+    ["redis_version", context.olderRedis?.version ?? REDIS_VERSION],
+    ["redis_mode", context.slots?.isSharded === true ? "cluster" : "standalone"],
+    ["server_time_usec", context.nowMicroseconds()],
   ]),
   section("Memory", ({ settings }) => [["maxmemory_policy", settings.maxMemoryPolicy]]),
   // Scripts check the role to be sure of current data. A read-only script may run on a lagging node, so it gets none.
