@@ -29,7 +29,7 @@ jobs:
     container:
       image: node:26-bookworm
       options: --privileged --init
-    timeout-minutes: 120
+    timeout-minutes: ${{ matrix.part == 'ci' && 60 || 240 }}
     steps:
       - uses: actions/checkout@v4.2.2
         with:

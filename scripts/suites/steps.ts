@@ -1,4 +1,6 @@
 /** Defines the steps of each test tier, and which of them run in parallel. `test/tiers.ts` assigns the test files. */
+import { availableParallelism } from "node:os";
+
 import { onlyComputes, SUITES, testFiles, type SuiteName, type Tier } from "../../test/tiers.ts";
 
 export interface Step {
@@ -23,7 +25,7 @@ export interface Stage {
 export type Plan = readonly Stage[];
 
 const MINUTE_MS = 60_000;
-const SUITE_MINUTES: Readonly<Record<Tier, number>> = { quick: 30, ci: 50, long: 100 };
+const SUITE_MINUTES: Readonly<Record<Tier, number>> = { quick: 30, ci: 50, long: 240 };
 
 function program(name: string, minutes: number, ...args: string[]): Step {
   return { name, args, timeoutMs: minutes * MINUTE_MS };
@@ -121,13 +123,13 @@ const realTime: Stage = {
 /** Each of these steps keeps one core busy, and none depends on a timeout. */
 const computing: Stage = {
   name: "computing",
-  stepsAtOnce: 2,
+  stepsAtOnce: availableParallelism(),
   steps: [
-    fromSource("sim seeds", 60, SEEDS, "--seeds", "500"),
+    fromSource("sim seeds", 120, SEEDS, "--seeds", "500"),
     ...(["unit", "sim", "compat", "fuzz"] as const).map((name) =>
       only(suites("long", [name]), onlyComputes),
     ),
-    program("cost", 60, "test/bench/cost/main.ts"),
+    ...inParts(4, program("cost", 60, "test/bench/cost/main.ts", "--jobs", "1")),
     ...inParts(4, fromSource("mutations", 60, "test/sim/mutations/main.ts")),
     fromSource("sim seeds with tiering", 60, SEEDS, "--seeds", "30", "--from", "1000001"),
     fromSource("regression seeds", 50, SEEDS, "--kept", "--seeds", "1"),
