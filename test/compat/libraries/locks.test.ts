@@ -69,6 +69,10 @@ test("a Redlock lock excludes all other clients, even while the leader is killed
     for (let turn = 0; turn < TURNS; turn++) {
       const lock = await locks.acquire(["lock:turns"], LOCKED_MS);
       await count(client);
+      // An increment that is lost after the lock has expired would not be the cluster's fault.
+      expect(Date.now(), "the holder's node was down for longer than the lock lasts").toBeLessThan(
+        lock.expiration,
+      );
       if (await release(locks, lock, client)) foundGone++;
     }
     // The leader is killed only once, so each client loses at most one reply to a release.
