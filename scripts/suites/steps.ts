@@ -102,7 +102,7 @@ const ci: Stage = {
   stepsAtOnce: 3,
   steps: [
     suites("ci", ["e2e"], 2),
-    ...(["compat", "security", "upgrade", "unit", "repository"] as const).map((name) =>
+    ...(["upgrade", "compat", "security", "unit", "repository"] as const).map((name) =>
       suites("ci", [name]),
     ),
   ],
