@@ -17,6 +17,7 @@ import {
   FEED_GETACK,
   InternalWrite,
 } from "../../engine/state-machine/internal-writes.ts";
+import { LogLimiter } from "../../platform/logging/log-limiter.ts";
 import { OmissionCounts } from "./snapshot-rdb.ts";
 import { drained, RdbSender, SyncRefused, type RdbDownloadPorts } from "./rdb-download.ts";
 
@@ -73,6 +74,9 @@ const TICK_MS = 1000;
 const TICKS_PER_PING = 10;
 const ID_BYTES = 20;
 const LINE_FEED = Buffer.from("\n");
+const LOG_INTERVAL_MS = 10_000;
+const NO_OFFSETS =
+  "this node cannot ask Redis replicas for their offsets, so WAIT counts them only after a retry";
 const STREAM_ENDED = "the replication stream was interrupted, so the replica needs a new copy";
 
 export interface ReplicaSourcePorts extends RdbDownloadPorts {
@@ -101,6 +105,7 @@ export class ReplicaSource implements ReplicaSourceView, FeedListener {
   readonly #counts = { fullSyncs: 0, partialSyncs: 0, skipped: 0 };
   /** Each of these checks whether a WAIT can end. */
   readonly #waits = new Set<() => void>();
+  readonly #logLimiter = new LogLimiter(LOG_INTERVAL_MS);
   #timer: NodeJS.Timeout | undefined;
   #sleepers: (() => void)[] = [];
 
@@ -163,19 +168,26 @@ export class ReplicaSource implements ReplicaSourceView, FeedListener {
       cancel();
       done(count());
     };
+    // The stream grows at the end of an entry, so the offset within this write's entry covers all earlier writes, but not GETACK itself.
+    const noteGoal = (): void => void (goal = replica.machine.changes.feed?.record() ?? null);
+    let isAsking = false;
+    const ask = (): void => {
+      isAsking = true;
+      void this.#renew([FEED_GETACK], noteGoal)
+        .catch((error: unknown) => {
+          const passed = this.#logLimiter.pass(NO_OFFSETS, performance.now());
+          if (passed !== null) this.#ports.logger.warn({ ...passed, err: error }, NO_OFFSETS);
+        })
+        .finally(() => void (isAsking = false));
+    };
+    // Replicas acknowledge every second, which repeats the request after a failed write or for a new stream.
     const check = (): void => {
       if (count() >= wanted) end();
+      else if (!isAsking && goal?.id !== this.#backlog.id) ask();
     };
     const timer = timeoutMs === Infinity ? undefined : setTimeout(end, timeoutMs);
     this.#waits.add(check);
-    // The stream grows at the end of an entry, so the offset within this write's entry covers all earlier writes, but not GETACK itself.
-    const noteGoal = (): void => void (goal = replica.machine.changes.feed?.record() ?? null);
-    this.#renew([FEED_GETACK], noteGoal).catch((error: unknown) => {
-      this.#ports.logger.warn(
-        { err: error },
-        "this node cannot ask Redis replicas for their offsets, so WAIT does not count them",
-      );
-    });
+    ask();
     return cancel;
   }
 
