@@ -99,7 +99,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/e2e/edited-configuration",
     "test/{e2e/tiering/value-repair,security/at-rest/refusals,compat/migration/cutover}",
     "test/e2e/{bench-leader,planned-stop,refusals,restarts,state-check,embedding/cluster}",
-    "test/e2e/shards/{large-values,operating,local-clusters,backup,semantic-cache}",
+    "test/e2e/shards/{large-values,operating,local-clusters,backup,semantic-cache,script-messages}",
     "test/e2e/standby/{live-region,one-shard,promotions,shards}",
     "test/e2e/tiering/{bullmq,collections,repair,semantic-cache,shards,spilling}",
     "test/e2e/peers/{discovery,joining-node,peer-rotation}",

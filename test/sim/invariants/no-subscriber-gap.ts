@@ -12,7 +12,7 @@ export interface WatchedSubscriber {
 }
 
 interface SentMessage {
-  /** The message that the same connection sent to the same channel before. */
+  /** The message that the same connection sent to the same channel before, by the same path. */
   readonly previous: string | undefined;
   readonly owedTo: readonly WatchedSubscriber[];
   isAcknowledged: boolean;

@@ -1,4 +1,5 @@
-/** Publishers and subscribers on the nodes' RESP servers, whose traffic is checked for gaps. */
+/** Publishers and subscribers on the nodes' RESP servers, whose traffic is checked for gaps and for its order. */
+import { LogOrder } from "../invariants/log-order.ts";
 import { NoSubscriberGap, type WatchedSubscriber } from "../invariants/no-subscriber-gap.ts";
 import { commandBytes } from "./command-bytes.ts";
 import { ReplyReader, type SimReply } from "./edge/reply-reader.ts";
@@ -9,8 +10,11 @@ import type { SimNode } from "./sim-node.ts";
 const CHANNEL = "news";
 /** A SET publishes its key to this channel, if keyspace notifications are on. */
 const EVENTS = "__keyevent@0__:set";
-const SCRIPT =
-  "redis.call('SET', 'published', 1) return redis.call('PUBLISH', 'ne' .. 'ws', ARGV[1])";
+const SCRIPT = `local time = redis.call('TIME')
+  local words = { ARGV[1], redis.call('INCR', 'published'), time[1], time[2] }
+  return redis.call('PUBLISH', 'ne' .. 'ws', table.concat(words, ' '))`;
+/** The messages that travel through the log. */
+const LOGGED = /^(?:script|transaction)-/;
 
 const SUBSCRIPTIONS = {
   channel: [CHANNEL, "SUBSCRIBE", CHANNEL],
@@ -22,13 +26,14 @@ const SUBSCRIPTIONS = {
 const PUBLICATIONS = {
   plain: (text: string) => [CHANNEL, "PUBLISH", CHANNEL, text],
   script: (text: string) => [CHANNEL, "EVAL", SCRIPT, "0", text],
+  transaction: (text: string) => [CHANNEL, "PUBLISH", CHANNEL, text],
   shard: (text: string) => [`shard ${CHANNEL}`, "SPUBLISH", CHANNEL, text],
   event: (text: string) => [EVENTS, "SET", text, "1"],
 } as const;
 
 interface Connection {
   isOpen(): boolean;
-  send(words: readonly string[]): void;
+  send(...commands: (readonly string[])[]): void;
 }
 
 export interface Publisher {
@@ -40,6 +45,7 @@ export interface Publisher {
 
 export class PubSubClients {
   readonly gaps: NoSubscriberGap = new NoSubscriberGap();
+  readonly #order = new LogOrder();
   readonly #prng: Prng;
   #count = 0;
 
@@ -54,7 +60,10 @@ export class PubSubClients {
     const [channel, ...words] = SUBSCRIPTIONS[kind];
     const connection = this.#connect(node, (reply) => {
       const last = reply.kind === "list" ? reply.items.at(-1) : undefined;
-      if (last?.kind === "bulk") return this.gaps.received(subscriber, last.text!);
+      if (last?.kind === "bulk") {
+        if (LOGGED.test(last.text!)) this.#order.received(subscriber, last.text!);
+        return this.gaps.received(subscriber, last.text!.split(" ")[0]);
+      }
       if (last === undefined) throw new Error(`a subscription got ${JSON.stringify(reply)}`);
       subscriber.isConfirmed = true;
       return this.gaps.subscribed(subscriber);
@@ -73,7 +82,9 @@ export class PubSubClients {
   publisher(node: SimNode): Publisher {
     const lastSent = new Map<string, string>();
     let pending: string | null = null;
+    let repliesLeft = 0;
     const connection = this.#connect(node, ({ kind }) => {
+      if (--repliesLeft > 0) return;
       if (kind !== "error") this.gaps.acknowledged(pending!);
       pending = null;
     });
@@ -83,9 +94,14 @@ export class PubSubClients {
       publish: (how) => {
         pending = `${how}-${++this.#count}@${node.member.name}`;
         const [channel, ...words] = PUBLICATIONS[how](pending);
-        this.gaps.sent(channel, pending, lastSent.get(channel));
-        lastSent.set(channel, pending);
-        connection.send(words);
+        // A node that has lost a PUBLISH still applies the log until it notices that.
+        const path = `${channel} ${LOGGED.test(pending)}`;
+        this.gaps.sent(channel, pending, lastSent.get(path));
+        lastSent.set(path, pending);
+        const commands =
+          how === "transaction" ? [["MULTI"], ["SET", "publisher", "1"], words, ["EXEC"]] : [words];
+        repliesLeft = commands.length;
+        connection.send(...commands);
       },
     };
   }
@@ -103,7 +119,8 @@ export class PubSubClients {
     const stream = node.isUp && !node.isPaused ? node.connect(events, this.#prng.fork()) : null;
     return {
       isOpen: () => stream !== null && !isClosed && node.isUp && node.life === life,
-      send: (words) => stream?.send(commandBytes(...words)),
+      send: (...commands) =>
+        stream?.send(Buffer.concat(commands.map((words) => commandBytes(...words)))),
     };
   }
 }
@@ -150,7 +167,16 @@ export class PubSubWorkload {
         if (publisher?.isOpen() !== true) {
           publisher = this.#clients.publisher(this.#prng.pick(this.#nodes));
         } else if (publisher.isIdle()) {
-          publisher.publish(this.#prng.pick(["plain", "plain", "script", "shard"] as const));
+          publisher.publish(
+            this.#prng.pick([
+              "plain",
+              "plain",
+              "script",
+              "script",
+              "transaction",
+              "shard",
+            ] as const),
+          );
         }
       });
     }

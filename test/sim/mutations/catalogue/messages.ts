@@ -12,6 +12,19 @@ function gap(scenario: string, title: string, patch: Patch): Mutation {
   return { id: `gap-${scenario}`, bugs: [], title, source, patches: [patch], hunts };
 }
 
+/** A defect in the order of the messages or times of scripts. */
+function order(id: string, title: string, patch: Patch): Mutation {
+  const source = "One Redis runs scripts one after another, and publishes while it runs them";
+  return {
+    id,
+    bugs: [],
+    title,
+    source,
+    patches: [patch],
+    hunts: [inScenario("concurrent-scripts", 4)],
+  };
+}
+
 export const messages: readonly Mutation[] = [
   {
     id: "R27",
@@ -43,10 +56,25 @@ export const messages: readonly Mutation[] = [
     find: "lacksWitness ||= isAlone;",
     replace: "",
   }),
-  gap("unsent-script-message", "A node does not expect the message of a script in the log", {
+  gap("unsent-script-message", "Only the client's node delivers the message of a script", {
     file: PUBSUB,
-    find: "this.#gaps.logged(origin, index);",
-    replace: "return;",
+    find: "    this.deliverApplied(publication);",
+    replace: "    if (isOwn) this.deliverApplied(publication);",
+  }),
+  gap("message-in-a-snapshot", "A snapshot skips a message without closing its subscribers", {
+    file: PUBSUB,
+    find: "this.#interrupt(this.#subscriptions.clientsSince(Infinity, RECEIVES[kind]));",
+    replace: "",
+  }),
+  order("relayed-script-messages", "The client's node sends a script's message to the others", {
+    file: PUBSUB,
+    find: "    this.deliverApplied(publication);",
+    replace: "    if (isOwn) { this.deliver(publication); this.relay(publication, null); }",
+  }),
+  order("time-of-the-batch", "All scripts of a batch get the same time", {
+    file: "packages/node/src/engine/state-machine/request-times.ts",
+    find: "Math.max(nowMs * MICROSECONDS_PER_MS, this.latest + 1)",
+    replace: "nowMs * MICROSECONDS_PER_MS",
   }),
   gap("dead-witness", "The loss of a publisher together with its witness is ignored", {
     file: GAP_WATCH,

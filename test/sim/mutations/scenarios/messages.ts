@@ -1,9 +1,11 @@
 /** Scenarios with Pub/Sub clients that connect to the nodes' real RESP servers. */
 import { commandBytes } from "../../world/command-bytes.ts";
 import { ReplyReader, type SimReply } from "../../world/edge/reply-reader.ts";
+import { PubSubClients } from "../../world/pubsub-clients.ts";
 import type { SimNode } from "../../world/sim-node.ts";
 import { messageOf } from "./message-of.ts";
 import type { Scenario } from "./scenario.ts";
+import { compactAt } from "./snapshots.ts";
 import type { Stage } from "./stage.ts";
 import { subscriberGapScenarios } from "./subscriber-gaps.ts";
 
@@ -91,4 +93,53 @@ const toldOfAWrite: Scenario = {
   },
 };
 
-export const messageScenarios: readonly Scenario[] = [toldOfAWrite, ...subscriberGapScenarios];
+const CLIENTS_PER_NODE = 3;
+
+/** Clients of all running nodes publish in scripts and transactions at the same time. */
+function publishConcurrently(stage: Stage, clients: PubSubClients): void {
+  stage.servingLeader();
+  const nodes = stage.nodes.filter((node) => node.isUp);
+  stage.until("the nodes' start", () =>
+    nodes.every(({ replica }) => replica?.access.credentialsRefusal() === null),
+  );
+  stage.run(500);
+  const subscribers = nodes.map((node) => clients.subscriber(node, "channel"));
+  stage.until("the subscriptions", () => subscribers.every(({ isConfirmed }) => isConfirmed));
+  const publishers = nodes.flatMap((node) =>
+    Array.from({ length: CLIENTS_PER_NODE }, () => clients.publisher(node)),
+  );
+  for (let round = 0; round < ROUNDS / 2; round++) {
+    for (const publisher of publishers)
+      publisher.publish(stage.prng.pick(["script", "script", "transaction"] as const));
+    stage.until("the replies", () => publishers.every((publisher) => publisher.isIdle()));
+  }
+  const count = (ROUNDS / 2) * publishers.length;
+  stage.until("the messages", () => subscribers.every(({ received }) => received.size >= count));
+}
+
+const concurrentScripts: Scenario = {
+  name: "concurrent-scripts",
+  about:
+    "scripts at all nodes publish their times, before and after a failover and a restart from a snapshot",
+  members: 3,
+  hasServers: true,
+  play(stage) {
+    const clients = new PubSubClients(stage.prng.fork());
+    publishConcurrently(stage, clients);
+    const leader = stage.servingLeader();
+    stage.kill(leader);
+    publishConcurrently(stage, clients);
+    const next = stage.servingLeader();
+    compactAt(stage, next);
+    stage.kill(next);
+    for (const node of [leader, next]) node.start();
+    publishConcurrently(stage, clients);
+    clients.gaps.finish();
+  },
+};
+
+export const messageScenarios: readonly Scenario[] = [
+  toldOfAWrite,
+  concurrentScripts,
+  ...subscriberGapScenarios,
+];

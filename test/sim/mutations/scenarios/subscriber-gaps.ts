@@ -70,6 +70,14 @@ function dropBatches(stage: Stage, ...to: readonly SimNode[]): void {
   );
 }
 
+function missInSnapshot({ stage, leader, far, publish }: Cast, how: "event" | "script"): void {
+  stage.isolate(far);
+  publish(how);
+  writeMuch(stage, leader);
+  compactAt(stage, leader);
+  stage.heal();
+}
+
 export const subscriberGapScenarios: readonly Scenario[] = [
   gapScenario(
     { name: "lost-batch", about: "a batch of messages is lost, and the next one arrives" },
@@ -107,7 +115,7 @@ export const subscriberGapScenarios: readonly Scenario[] = [
   gapScenario(
     {
       name: "unsent-script-message",
-      about: "a node dies between a script's reply and its message",
+      about: "a node dies right after it has replied to a script that published",
     },
     ["channel"],
     ({ stage, leader, near, far, publish }) => {
@@ -146,12 +154,11 @@ export const subscriberGapScenarios: readonly Scenario[] = [
   gapScenario(
     { name: "events-in-a-snapshot", about: "a subscriber's node catches up from a snapshot" },
     ["events"],
-    ({ stage, leader, far, publish }) => {
-      stage.isolate(far);
-      publish("event");
-      writeMuch(stage, leader);
-      compactAt(stage, leader);
-      stage.heal();
-    },
+    (cast) => missInSnapshot(cast, "event"),
+  ),
+  gapScenario(
+    { name: "message-in-a-snapshot", about: "a node gets a script that published in a snapshot" },
+    ["channel"],
+    (cast) => missInSnapshot(cast, "script"),
   ),
 ];

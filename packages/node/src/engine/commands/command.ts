@@ -10,7 +10,7 @@ import type { SlotOwnership } from "../shards/shard-state.ts";
 import type { AgreedSettings } from "./agreed-settings.ts";
 import type { Computations } from "./computations.ts";
 import type { KeyEvent } from "./key-event.ts";
-import type { AudienceView, SubscribersView } from "./views/pubsub-view.ts";
+import type { AudienceView, Publication, SubscribersView } from "./views/pubsub-view.ts";
 import type { ScriptRequester, ScriptOutlet, ScriptsView } from "./views/scripts-view.ts";
 import type { SecretsOf } from "./secret-arguments.ts";
 import type { DocumentSearchView, SearchReader } from "./views/document-search-view.ts";
@@ -304,6 +304,7 @@ export interface WriteContext extends KeyContext {
   readonly isImported?: boolean;
   /** See `CommandTable.renames`. */
   readonly renames?: string;
+  /** Null in a script that runs as a read, outside the log. */
   readonly audience?: AudienceView | null;
   /** The stream for Redis replicas, while there is one. */
   readonly effects?: EffectsView | null;
@@ -442,6 +443,8 @@ export interface PromptCommand<Context = never> extends CommandFacts {
 /** The context of a command that a script calls. */
 export interface ScriptContext extends WriteContext {
   readonly subscribers: SubscribersView;
+  /** Has every node deliver a message when the request commits. */
+  published(publication: Publication): void;
   readonly settings: AgreedSettings;
   readonly isReadOnly: boolean;
 }

@@ -144,6 +144,12 @@ export const reportsLostLocks: Rule = (level) => level >= LEVEL_0_5;
 /** A renewal of the replication stream can ask the replicas for their offsets. Before, it always sent PING. */
 export const asksForOffsets: Rule = (level) => level >= LEVEL_0_5;
 
+/** Every node delivers the messages of a script or transaction while it applies it. Before, the client's node sent them to the others. */
+export const deliversInApply: Rule = (level) => level >= LEVEL_0_5;
+
+/** The channels that do not fit into the subscriber table are counted by a hash of their name. Before, they were left out. */
+export const countsAllChannels: Rule = (level) => level >= LEVEL_0_5;
+
 // Until release 0.3.0.
 
 /** A script is stopped after the steps of the former setting `lua-step-limit`. */

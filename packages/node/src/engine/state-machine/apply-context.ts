@@ -181,8 +181,6 @@ export class ApplyContext implements WriteContext {
 // of the record (command-record.ts) below feature level 12, which replicates the counts instead (subscriber-table.ts).
 
 export class Audience implements AudienceView {
-  /** Whether the record has published a message that this node does not send. */
-  awaitsMessage = false;
   readonly #argv: Argv;
   #buffer: Buffer = EMPTY;
   #start = 0;
@@ -213,10 +211,6 @@ export class Audience implements AudienceView {
       }
     }
     return 0;
-  }
-
-  publishedElsewhere(): void {
-    this.awaitsMessage = true;
   }
 
   #isArgument(index: number, channel: Uint8Array): boolean {

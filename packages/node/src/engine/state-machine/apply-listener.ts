@@ -32,8 +32,6 @@ export interface ApplyListener {
    * (cluster/replica/checks/state-checks.ts).
    */
   stateWrite?(words: readonly string[], origin: NodeId, index: Index): void;
-  /** A script or transaction of the entry that is being applied has published, and this node does not send the message. */
-  awaitsMessage?(originKey: string): void;
   /** Handles this node's blocked clients. */
   readonly waiting?: WaitingListener;
   /** The members, a pending membership change, the Raft configuration or the feature level have changed. */

@@ -70,7 +70,7 @@ function runForNode(machine: ReplicatedState, words: readonly string[], index: n
       machine.listener.stateWrite?.(words, uuidText(originKey), index);
       return null;
     case InternalWrite.Subscribers:
-      return machine.scripts.subscribers.apply(words.slice(1));
+      return machine.scripts.subscribers.apply(words.slice(1), machine.members.level);
     case InternalWrite.RenewFeed:
       return renewFeed(machine, words[1], words[2] === FEED_GETACK);
     case InternalWrite.Anchor:

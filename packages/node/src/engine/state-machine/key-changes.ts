@@ -1,7 +1,8 @@
-/** Distributes key changes during apply. Commands report each change once, in order, and this module notifies all listeners. */
+/** Distributes key changes and messages during apply. Commands report each change once, in order, and this module notifies all listeners. */
 import { byteString } from "../resp/byte-strings.ts";
 import type { Journal, KeyObserver } from "@ferrite/storage";
 import { ENTRIES_RELEASED, KeyEvent } from "../commands/key-event.ts";
+import type { Publication } from "../commands/views/pubsub-view.ts";
 import type { ApplyTimeSlice } from "./apply-listener.ts";
 import type { ChangedKey } from "./spills.ts";
 import { ChangeStamps } from "./change-stamps.ts";
@@ -42,6 +43,19 @@ export interface KeyChangeListener {
   allChanged(database: number | null): void;
   /** A received snapshot has replaced the keyspace. The individual changes were not reported. */
   stateReplaced(): void;
+  /** It is notified whatever `listens` says. */
+  readonly messages?: MessageListener | undefined;
+}
+
+/** How many messages scripts and transactions have published with PUBLISH, and with SPUBLISH. */
+export type MessageCounts = Record<"plain" | "shard", number>;
+
+/** Receives the messages of scripts and transactions. Those of each kind are numbered from 1 in log order. */
+export interface MessageListener {
+  /** `isOwn` means that a client of this node has published it. The bytes are valid only during the call. */
+  logged(publication: Publication, number: number, isOwn: boolean): void;
+  /** A received snapshot covers messages that were not reported, up to this one. */
+  skipped(kind: keyof MessageCounts, number: number): void;
 }
 
 /** Tracks keys on which clients are blocked. The clients are served after the record that changed the key has finished. */
@@ -95,6 +109,8 @@ export class KeyChanges implements KeyObserver {
   /** Part of the replicated state, and null unless Redis replicas follow the cluster. */
   feed: ChangeFeed | null = null;
   feedListener: FeedListener | null = null;
+  /** Part of the replicated state. */
+  messageCounts: MessageCounts = { plain: 0, shard: 0 };
   isCounting = false;
   /** Called when all keys of database 0 are removed. */
   onFlush: (() => void) | null = null;
@@ -191,6 +207,15 @@ export class KeyChanges implements KeyObserver {
     changeListener.keyEvent(buffer, start, end, kind, event, 0);
   }
 
+  /** Reports a message of a script or transaction, in order with its key events. */
+  published({ isShard, channel, message }: Publication, isOwn: boolean): void {
+    const held = { isShard, channel: Buffer.from(channel), message: Buffer.from(message) };
+    this.#journal.afterCommit(() => {
+      const number = ++this.messageCounts[isShard ? "shard" : "plain"];
+      this.changeListener?.messages?.logged(held, number, isOwn);
+    });
+  }
+
   /** Delays a notification until the request commits. */
   #hold(buffer: Uint8Array, start: number, end: number, rest: Omit<HeldEvent, "key">): void {
     if (this.#held === null || !this.#journal.isLastEffect(this.#held.effect)) this.#beginHolding();
@@ -279,5 +304,9 @@ export class KeyChanges implements KeyObserver {
     if (this.reads !== null) this.reads.allChanged();
     if (this.changeListener !== null && this.changeListener.listens)
       this.changeListener.stateReplaced();
+    for (const kind of ["plain", "shard"] as const) {
+      const count = this.messageCounts[kind];
+      if (count !== other.messageCounts[kind]) this.changeListener?.messages?.skipped(kind, count);
+    }
   }
 }

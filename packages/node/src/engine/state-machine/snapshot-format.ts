@@ -19,6 +19,7 @@ import type { ChangeStampsRecord } from "./change-stamps.ts";
 import type { ClusterSettingsRecord } from "./cluster-settings.ts";
 import { ChangeFeed, type FeedRecord } from "./feed/change-feed.ts";
 import type { RunningImport } from "./imports-in-apply.ts";
+import type { MessageCounts } from "./key-changes.ts";
 import type { ScriptsRecord } from "./scripts/scripts.ts";
 import type { Sessions } from "./sessions.ts";
 import type { SubscribersRecord } from "./subscriber-table.ts";
@@ -34,10 +35,10 @@ const FORMAT = 2;
 const FORMAT_WITH_MEMBERS = 3;
 /**
  * A header holds a few records per node, up to 8 MiB of users (AclLimits.tableBytesMax, at most 16 MiB encoded), 20 MiB of scripts and
- * functions (scripts/), 8 MiB of subscriber counts (at most 16 MiB encoded), 9 MiB of index definitions and aliases (at most 18 MiB encoded), and the open segment of up to 16 MiB
+ * functions (scripts/), the subscriber counts (at most 160 MiB encoded), 9 MiB of index definitions and aliases (at most 18 MiB encoded), and the open segment of up to 16 MiB
  * of cold values with the table of the sealed ones. A larger header is invalid.
  */
-export const SNAPSHOT_HEADER_BYTES_MAX: number = 96 * 1024 * 1024;
+export const SNAPSHOT_HEADER_BYTES_MAX: number = 256 * 1024 * 1024;
 
 export function encodeHeader(header: StateHeader): Buffer {
   const isPlain = (header.members?.level ?? 0) === 0;
@@ -107,7 +108,7 @@ export class SnapshotReader {
 /** Each of these is validated by the module that restores it (`restoreParts`). */
 const OPTIONAL_PARTS = (
   "members settings waiting scripts subscribers computations searchIndexes imports shard cold " +
-  "feed hashSeed changes requestMicroseconds"
+  "feed hashSeed changes requestMicroseconds messageCounts"
 ).split(" ") as (keyof StateHeader)[];
 
 function checkHeader(value: unknown): StateHeader {
@@ -125,6 +126,8 @@ function checkHeader(value: unknown): StateHeader {
     throw badHeader("holds a seed that is none");
   if (!Number.isSafeInteger(header.requestMicroseconds ?? 0))
     throw badHeader("holds an invalid time of a request");
+  if (!Object.values(header.messageCounts ?? {}).every(Number.isSafeInteger))
+    throw badHeader("holds an invalid number of messages");
   if (!Array.isArray(anchors) || !anchors.every(isAnchorRecord))
     throw badHeader("holds an anchor that is none");
   const optional = OPTIONAL_PARTS.filter((name) => header[name] !== undefined);
@@ -160,6 +163,8 @@ export interface StateHeader {
   readonly timeMs: number;
   /** See `RequestTimes.latest`. Absent until a script has called TIME. */
   readonly requestMicroseconds?: number;
+  /** Absent until a script or transaction has published. */
+  readonly messageCounts?: MessageCounts;
   readonly users: UserTableRecord;
   readonly anchors: readonly AnchorRecord[];
   /** See `Anchors.nameKey`. */
@@ -197,6 +202,7 @@ export function headerOf(parts: ReplicatedState): StateHeader {
     sessions: parts.sessions.records(),
     timeMs: parts.timeMs,
     requestMicroseconds: parts.requestTimes.latest || null,
+    messageCounts: messageCountsOf(parts),
     users: parts.users.record(),
     anchors: parts.anchors.records(),
     auditNameKey: parts.anchors.nameKey,
@@ -259,7 +265,7 @@ export function partsHash(parts: ReplicatedState): string {
     tracksChanges(parts.members.level) ? parts.changes.stamps.digest() : null,
     parts.waiting.clients.record(),
     parts.scripts.digest(),
-    named("subscribers", parts.scripts.subscribersDigest()),
+    named("subscribers", parts.scripts.subscribers.digest()),
     parts.computations.record(),
     named("searchIndexes", parts.searchIndexes.digest()),
     named("imports", parts.imports.record()),
@@ -267,10 +273,16 @@ export function partsHash(parts: ReplicatedState): string {
     named("cold", parts.keyspace.cold.segments.digest()),
     named("feed", parts.changes.feed?.record() ?? null),
     named("requestMicroseconds", parts.requestTimes.latest || null),
+    named("messageCounts", messageCountsOf(parts)),
   ];
   // Empty parts are omitted, so that the hash matches that of versions without them.
   const small = canonicalJson(all.filter((part) => part !== null));
   return `${parts.timeMs}-${parts.users.stateHash()}-${small}`;
+}
+
+function messageCountsOf({ changes }: ReplicatedState): MessageCounts | null {
+  const { plain, shard } = changes.messageCounts;
+  return plain + shard === 0 ? null : { plain, shard };
 }
 
 /** @throws ReplicaError BAD_SNAPSHOT, wrapping any error from `restore` */

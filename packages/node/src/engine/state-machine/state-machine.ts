@@ -105,6 +105,7 @@ export class StateMachine extends ReplicatedState {
     this.#followLevel();
     this.timeMs = header.timeMs;
     this.requestTimes.latest = header.requestMicroseconds ?? 0;
+    this.changes.messageCounts = { plain: 0, shard: 0, ...header.messageCounts };
     this.appliedIndex = at.index;
     this.appliedTerm = at.term;
     this.configuration = at.configuration;
@@ -217,10 +218,6 @@ export class StateMachine extends ReplicatedState {
       if (this.requestTimes.current !== 0) {
         this.advanceTime(this.requestTimes.finish());
         place.timeMs = this.timeMs;
-      }
-      if (this.context.audience.awaitsMessage) {
-        this.context.audience.awaitsMessage = false;
-        this.listener.awaitsMessage?.(place.node);
       }
       returnToDisk(this);
       if (this.changes.changedKeys !== null) this.#spillChanged(false);

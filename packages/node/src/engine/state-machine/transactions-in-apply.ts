@@ -4,13 +4,13 @@
  */
 import { selectedDatabase } from "../commands/arguments/database.ts";
 import { lateDenialText } from "../commands/denial.ts";
-import type { RunnableCommand } from "../commands/command.ts";
+import { isPublish } from "../commands/views/pubsub-view.ts";
 import type { Argv } from "../resp/argv.ts";
 import type { ApplyContext } from "./apply-context.ts";
 import { TransactionReader } from "./transaction-record.ts";
 import type { WriteClient } from "./write-client.ts";
 import { admitRead, transactionRefusal } from "./budget/budget.ts";
-import { rollsBack } from "../replay/level-rules.ts";
+import { deliversInApply, rollsBack } from "../replay/level-rules.ts";
 import { refuseSlot, slotOfTransaction, slotRefusal } from "./slot-check.ts";
 import type { ReplicatedState } from "./replicated-state.ts";
 import { SilentReply } from "../resp/reply.ts";
@@ -105,14 +105,16 @@ export class TransactionsInApply {
       const command = table.lookupWrite(argv);
       if (command === null) {
         // All nodes charge a read, so that a later write cannot delete what the client has failed to get.
-        if (keyspace.journal.isOpen) admitRead(budget!, table.lookup(argv), context);
+        const other = table.lookup(argv);
+        if (keyspace.journal.isOpen) admitRead(budget!, other, context);
         const selected = selectedDatabase(argv);
         if (selected !== null && this.#isAllowed(argv, nowMs)) keyspace.database = selected;
-        if (client === undefined && isPublish(table.lookup(argv))) this.#awaitMessage(context);
-        // The command changes no replicated state, so only the client's node runs it.
+        if (other !== null && isPublish(other))
+          this.#publish(context, other.name === "spublish", client !== undefined);
+        // The reply does not depend on replicated state alone, so only the client's node runs the command.
         client?.runInTransaction?.(argv, nowMs, hasRead ? "next" : "first");
         this.#parts.atomic.checkRead();
-        hasRead ||= client !== undefined && table.lookup(argv)?.kind === "read";
+        hasRead ||= client !== undefined && other?.kind === "read";
         continue;
       }
       client?.writeInTransaction?.(command);
@@ -120,9 +122,10 @@ export class TransactionsInApply {
     }
   }
 
-  #awaitMessage({ argv, audience, nowMs }: ApplyContext): void {
-    if (!this.#isAllowed(argv, nowMs)) return;
-    this.#parts.keyspace.journal.afterCommit(() => audience.publishedElsewhere());
+  #publish({ argv, featureLevel, nowMs }: ApplyContext, isShard: boolean, isOwn: boolean): void {
+    if (!deliversInApply(featureLevel) || !this.#isAllowed(argv, nowMs)) return;
+    const publication = { isShard, channel: argv.bytes(1), message: argv.bytes(2) };
+    this.#parts.changes.published(publication, isOwn);
   }
 
   /** Whether the user may run this command. The client's node checks it too, and reaches the same verdict. */
@@ -146,8 +149,4 @@ export class TransactionsInApply {
     }
     return false;
   }
-}
-
-function isPublish(command: RunnableCommand | null): boolean {
-  return command?.group === "pubsub" && command.mayReplicate === true;
 }

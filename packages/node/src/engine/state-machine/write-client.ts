@@ -39,7 +39,7 @@ export interface WriteClient {
   readonly rehearsesTransaction?: boolean;
   /** Runs a command of that transaction that is not a write, on this node only and at the entry's time. */
   runInTransaction?(argv: Argv, timeMs: number, position: QueuedRead): void;
-  /** Receives the log lines and publications of the oldest unfinished write, if it is a script. */
+  /** Receives the log lines and statistics of the oldest unfinished write, if it is a script. */
   readonly scriptOutlet?: ScriptOutlet;
   /** Counts key lookups by writes such as GETEX and scripts. As for reads, only the client's node counts them. */
   readonly lookups?: LookupCounters;

@@ -94,6 +94,8 @@ export interface ServerView {
   randomBytes(count: number): Buffer;
   readonly sha1: Sha1;
   nowMs(): number;
-  /** Microseconds since the Unix epoch, for TIME. */
+  /** Microseconds since the Unix epoch, by the clock of this node. */
   nowMicroseconds(): number;
+  /** The cluster's time, which rises with every call. */
+  clusterMicroseconds(): number;
 }

@@ -1,17 +1,16 @@
 /**
  * Detects that this node has missed messages of other nodes, so that its subscribers can be disconnected. Each run of a node counts what it
- * publishes. A gap shows in one of four ways:
+ * publishes, and so does the log of each shard. A gap shows in one of three ways:
  *
  *   1. A batch starts at a later position than the previous one ended.
  *   2. The publisher, or a node that heard it, reports a position that does not arrive here. This covers the last messages of a dead node.
- *   3. The log has a script or transaction that published, and no batch follows it.
- *   4. So many nodes of a shard are gone that no witness may be left.
+ *   3. So many nodes of a shard are gone that no witness may be left.
  *
  * Positions carry the age of the last message, so a client that subscribed after it is not affected. No clocks are compared.
  */
 import { z } from "zod";
 import * as limits from "./limits.ts";
-import { readHead, readOrigin, type BatchOrigin } from "./message-batch.ts";
+import { LOG_INCARNATION, readHead, readOrigin, type BatchOrigin } from "./message-batch.ts";
 import type { NodeRequests, Peer, PubSubTransport } from "./peer-questions.ts";
 
 /** The messages of PUBLISH, of SPUBLISH, or of either. */
@@ -35,10 +34,10 @@ interface Mark {
   readonly atMs: number;
 }
 
-/** The messages of one kind from one run of a publisher. For kind "any", the log indexes that its batches have reached. */
+/** The messages of one kind from one run of a node, or from the log of another shard. */
 interface Stream {
   readonly run: string;
-  readonly kind: MessageKind;
+  readonly kind: (typeof KINDS)[number];
   /** Everything up to here has arrived or has been reported as missed. */
   count: number;
   /** The last position that a batch or an announcement has shown, which this node reports as a witness. */
@@ -52,12 +51,19 @@ interface Contact {
   /** The last poll to which the node replied. */
   heardPoll: number;
   isGone: boolean;
+  /** The feature level was below 13, so the node alone had to send the messages of its clients' scripts. */
+  readonly sendsLogged: boolean;
 }
 
 export interface GapWatchPorts {
   readonly post: Pick<PubSubTransport, "nodeId" | "incarnation" | "monotonicMs" | "catchUp">;
   readonly requests: NodeRequests;
+  clusterId(): string;
+  /** See the rule of that name. */
+  deliversInApply(): boolean;
   hasSubscribers(): boolean;
+  /** Whether `missed` would close a client for a message of PUBLISH. */
+  wouldMiss(atMs: number): boolean;
   /** Clients that had subscribed by this time may have missed a message. */
   missed(kind: MessageKind, atMs: number): void;
 }
@@ -66,6 +72,8 @@ export class GapWatch {
   readonly #ports: GapWatchPorts;
   /** What this node has published, in the order of KINDS. */
   readonly #own = KINDS.map(() => ({ count: 0, atMs: 0 }));
+  /** The last message of PUBLISH in this shard's log. */
+  #logged: Mark = { count: 0, atMs: 0 };
   readonly #streams = new Map<string, Stream>();
   readonly #contacts = new Map<string, Contact>();
   /** By shard, the poll in which a node was last found to be gone. */
@@ -125,33 +133,40 @@ export class GapWatch {
     return { nodeId: post.nodeId, before };
   }
 
-  /** Call before a batch is delivered. `member` is its sender, or null if that is in another shard. */
-  arrived(batch: Buffer, member: string | null): void {
+  /** Call before a batch is delivered. Returns how many of its first messages must be left out. */
+  arrived(batch: Buffer, isOfOwnShard: boolean): number {
     const head = readHead(batch);
     const { origin, counts } = readOrigin(batch);
-    if (head === null || counts[0] + counts[1] === 0) return;
-    if (member !== null) {
-      const log = this.#stream(member, "any");
-      log.count = Math.max(log.count, head.afterIndex);
-    }
-    if (origin === null) return;
+    if (head === null || origin === null || counts[0] + counts[1] === 0) return 0;
     const nowMs = this.#ports.post.monotonicMs();
+    const isOfLog = head.incarnation === LOG_INCARNATION;
+    let known = 0;
     // SPUBLISH stays within its shard.
-    for (let index = 0; index < (member === null ? 1 : KINDS.length); index++) {
+    for (let index = 0; index < (isOfOwnShard ? KINDS.length : 1); index++) {
       const stream = this.#stream(`${origin.nodeId}/${head.incarnation}`, KINDS[index]);
       const { count, ageMs } = origin.before[index];
       const beforeAtMs = nowMs - ageMs * AGE_SHARE;
+      const end = { count: count + counts[index], atMs: counts[index] > 0 ? nowMs : beforeAtMs };
+      if (isOfLog && count > stream.count && this.#ports.wouldMiss(beforeAtMs)) {
+        // Every node of that shard sends the log's messages, so another one will probably send them without the gap.
+        awaitMark(stream, end);
+        return Infinity;
+      }
       if (count > stream.count) this.#ports.missed(stream.kind, beforeAtMs);
-      if (count + counts[index] <= stream.count) continue;
-      stream.count = count + counts[index];
-      stream.heard = { count: stream.count, atMs: counts[index] > 0 ? nowMs : beforeAtMs };
+      else if (isOfLog) known = stream.count - count;
+      if (end.count <= stream.count) continue;
+      stream.count = end.count;
+      stream.heard = end;
     }
+    return known;
   }
 
-  /** The entry at `index` has published, and only `member`, which proposed it, sends the message. */
-  logged(member: string, index: number): void {
-    const atMs = this.#ports.post.monotonicMs();
-    awaitMark(this.#stream(member, "any"), { count: index, atMs });
+  /** Notes that this shard's log has published its message `number`, and returns the origin of a batch that begins with it. */
+  logged(number: number): BatchOrigin {
+    const nowMs = this.#ports.post.monotonicMs();
+    const before = { count: number - 1, ageMs: nowMs - this.#logged.atMs };
+    this.#logged = { count: number, atMs: nowMs };
+    return { nodeId: this.#ports.clusterId(), before: [before, { count: 0, ageMs: 0 }] };
   }
 
   tick(): void {
@@ -184,7 +199,7 @@ export class GapWatch {
         const incarnation = report?.incarnation ?? null;
         const hasRestarted = contact.incarnation !== null && contact.incarnation !== incarnation;
         if (hasRestarted) this.#gone(peer, contact, to);
-        this.#contacts.set(peer.name, { incarnation, heardPoll: poll, isGone: false });
+        this.#contacts.set(peer.name, this.#newContact(incarnation, poll));
         if (report !== undefined) this.#awaitReported(report, false);
       },
       over: (silent) => {
@@ -197,7 +212,15 @@ export class GapWatch {
   }
 
   #contact({ name }: Peer, poll: number): Contact {
-    return this.#contacts.getOrInsert(name, { incarnation: null, heardPoll: poll, isGone: false });
+    return this.#contacts.getOrInsert(name, this.#newContact(null, poll));
+  }
+
+  #newContact(incarnation: number | null, heardPoll: number): Contact {
+    return { incarnation, heardPoll, isGone: false, sendsLogged: !this.#ports.deliversInApply() };
+  }
+
+  #ownLog(): string {
+    return `${this.#ports.clusterId()}/${LOG_INCARNATION}`;
   }
 
   /**
@@ -211,7 +234,7 @@ export class GapWatch {
       shardId !== null && peers.filter((peer) => peer.shardId === shardId).length === 1;
     const wentWithAnother = (this.#goneInPoll.get(shardId) ?? 0) > contact.heardPoll;
     this.#goneInPoll.set(shardId, this.#polls);
-    if (isOnlyNode || wentWithAnother)
+    if (isOnlyNode || wentWithAnother || contact.sendsLogged)
       this.#ports.missed(shardId === null ? "any" : "plain", Infinity);
   }
 
@@ -219,7 +242,7 @@ export class GapWatch {
     const { post } = this.#ports;
     const nowMs = post.monotonicMs();
     for (const [run, kind, count, ageMs] of positions) {
-      if (run.startsWith(`${post.nodeId}/`)) continue;
+      if (run.startsWith(`${post.nodeId}/`) || run === this.#ownLog()) continue;
       const stream = this.#stream(run, kind);
       const mark = { count, atMs: nowMs - ageMs * AGE_SHARE };
       awaitMark(stream, mark);
@@ -231,19 +254,20 @@ export class GapWatch {
     const { nodeId, incarnation, monotonicMs } = this.#ports.post;
     const nowMs = monotonicMs();
     const positions: Report["positions"] = [];
-    const add = (run: string, kind: MessageKind, { count, atMs }: Mark): void => {
-      if (count === 0 || kind === "any" || (kind === "shard" && !isOfOwnShard)) return;
+    const add = (run: string, kind: Stream["kind"], { count, atMs }: Mark): void => {
+      if (count === 0 || (kind === "shard" && !isOfOwnShard)) return;
       positions.push([run, kind, count, nowMs - atMs]);
     };
     for (const [index, own] of this.#own.entries())
       add(`${nodeId}/${incarnation}`, KINDS[index], own);
+    if (!isOfOwnShard) add(this.#ownLog(), "plain", this.#logged);
     for (const { run, kind, heard } of this.#streams.values()) {
       if (heard !== null && nowMs - heard.atMs < limits.POSITION_REPORT_MS) add(run, kind, heard);
     }
     return { incarnation, positions };
   }
 
-  #stream(run: string, kind: MessageKind): Stream {
+  #stream(run: string, kind: Stream["kind"]): Stream {
     const key = `${kind} ${run}`;
     let stream = this.#streams.get(key);
     if (stream === undefined) {

@@ -19,6 +19,8 @@ export interface DueBatchesPorts {
 
 interface DueBatch {
   readonly bytes: Buffer;
+  /** How many of its first messages are left out. */
+  readonly skipped: number;
   /** Null until the batch is at the front, because short messages take many times their size as objects. */
   publications: readonly Publication[] | null;
   /** Receiver counts of the messages delivered so far. */
@@ -42,8 +44,8 @@ export class DueBatches {
   }
 
   /** `done` gets the receiver count of each message, or no counts if this node has no subscribers. */
-  add(bytes: Buffer, done: DueBatch["done"]): void {
-    this.#batches.push({ bytes, publications: null, receivers: [], done });
+  add(bytes: Buffer, done: DueBatch["done"], skipped = 0): void {
+    this.#batches.push({ bytes, skipped, publications: null, receivers: [], done });
     this.#sizeBytes += bytes.length;
     this.goOn();
   }
@@ -59,7 +61,7 @@ export class DueBatches {
       const mayWait = this.#sizeBytes <= limits.DUE_BYTES_MAX;
       if (mayWait && receivers.length === 0 && this.#ports.isSendingBehind()) return;
       const publications = (batch.publications ??= this.#ports.hasSubscribers()
-        ? readMessages(bytes)
+        ? readMessages(bytes).slice(batch.skipped)
         : []);
       while (receivers.length < publications.length) {
         if (mayWait && (handoutsLeft <= 0 || bytesLeft <= 0)) return this.#plan();

@@ -6,9 +6,12 @@
  *   origin:   2 u8 | 0xffffffff | 0 u32 | for PUBLISH and for SPUBLISH: count f64, age f64 | node ID
  *
  * `incarnation` increases with every start of the sender. The receiver must apply the log up to `after` before
- * delivering. The origin says what the sender published before this batch (gap-watch.ts).
+ * delivering. The origin says what the sender published before this batch (gap-watch.ts). A batch with messages of a shard's
+ * log has `LOG_INCARNATION`, the shard's cluster ID as its node ID, and the log's position.
  */
 import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
+
+export const LOG_INCARNATION = -1;
 
 const COUNT_BYTES = 4;
 

@@ -5,7 +5,14 @@
  */
 import type { Publication } from "../../engine/commands/views/pubsub-view.ts";
 import * as limits from "./limits.ts";
-import { MessageBatch, addCounts, countsOf, type BatchOrigin } from "./message-batch.ts";
+import {
+  LOG_INCARNATION,
+  MessageBatch,
+  addCounts,
+  countsOf,
+  readHead,
+  type BatchOrigin,
+} from "./message-batch.ts";
 import {
   PeerQuestions,
   relayWithoutPeers,
@@ -13,7 +20,7 @@ import {
   type PeerGroup,
   type PubSubTransport,
 } from "./peer-questions.ts";
-import type { ShardsView } from "../../cluster/shards/shards-view.ts";
+import type { CallHandler, ShardsView } from "../../cluster/shards/shards-view.ts";
 import { joinedShards, type ShardMember, type SlotMap } from "../../engine/shards/slot-map.ts";
 import type { MessageWord } from "../../cluster/replica/transport.ts";
 import { asBuffer } from "../../engine/state-machine/batch.ts";
@@ -21,11 +28,13 @@ import type { DueBatches } from "./inbox.ts";
 import { PEER_REPLY_BYTES_PER_MS, SHARD_BATCH_TIMEOUT_MS } from "./limits.ts";
 
 const KIND = "publish";
+/** The log's messages as followers send them. Nodes of release 0.4.0 would deliver every copy, and do not know this kind. */
+const COPY_KIND = "publishCopy";
 /** A request of peer-questions.ts. */
 const REQUEST_KIND = "node";
 
 export interface OtherShardsPorts extends Pick<OutboxPorts, "after" | "unconfirmed" | "origin"> {
-  readonly post: Pick<PubSubTransport, "incarnation" | "soon">;
+  readonly post: Pick<PubSubTransport, "incarnation" | "soon" | "leads">;
   readonly shards: ShardsView;
   readonly due: DueBatches;
 
@@ -33,17 +42,19 @@ export interface OtherShardsPorts extends Pick<OutboxPorts, "after" | "unconfirm
   /** Counts the local receivers of a message from another shard. */
   delivered(count: number): void;
   /** See GapWatch.arrived. */
-  arrived(batch: Buffer): void;
+  arrived(batch: Buffer): number;
   /** See NodeRequests.answer. */
   answer(request: Buffer): Buffer | null;
 }
 
 /**
  * PUBLISH between shards. Every batch goes to every node of the other shards, as it does to the members of this one, and each replies
- * with its receivers. The log position in a batch means nothing in another shard, so it is delivered at once.
+ * with its receivers. The log position in a batch means nothing in another shard, so it is delivered at once. Every node
+ * sends the messages of its shard's log, so that a failover loses none, and the receiver delivers the first copy of each.
  */
 export class OtherShards implements PeerGroup {
   readonly #shards: ShardsView;
+  readonly #post: OtherShardsPorts["post"];
   readonly questions: PeerQuestions;
   readonly outbox: Outbox;
   /** The nodes of the other shards by name, according to `#map`. */
@@ -53,6 +64,7 @@ export class OtherShards implements PeerGroup {
   constructor(ports: OtherShardsPorts) {
     const { shards, due } = ports;
     this.#shards = shards;
+    this.#post = ports.post;
     const post: PubSubTransport = {
       ...relayWithoutPeers(),
       soon: (run) => ports.post.soon(run),
@@ -68,17 +80,19 @@ export class OtherShards implements PeerGroup {
       if (answer === null) reply({ ok: false, errorText: "ERR malformed request", isSent: true });
       else reply({ ok: true, body: answer });
     });
-    shards.calls.serve(KIND, (body, reply) => {
+    const receive: CallHandler = (body, reply) => {
       if (!(body instanceof Uint8Array)) {
         return reply({ ok: false, errorText: "ERR malformed batch of messages", isSent: true });
       }
       const batch = asBuffer(body);
-      ports.arrived(batch);
-      due.add(batch, (receivers) => {
+      const done = (receivers: readonly number[]): void => {
         for (const count of receivers) ports.delivered(count);
         reply({ ok: true, body: countsOf(receivers) });
-      });
-    });
+      };
+      due.add(batch, done, ports.arrived(batch));
+    };
+    shards.calls.serve(KIND, receive);
+    shards.calls.serve(COPY_KIND, receive);
   }
 
   peers(): readonly Peer[] {
@@ -103,13 +117,22 @@ export class OtherShards implements PeerGroup {
   #send(name: string, { kind, requestId, bytes }: MessageWord): boolean {
     const { shardId, member } = this.#nodes.get(name)!;
     const timeoutMs = SHARD_BATCH_TIMEOUT_MS + Math.ceil(bytes.length / PEER_REPLY_BYTES_PER_MS);
-    const call = { kind: kind === "messages" ? KIND : REQUEST_KIND, body: bytes, timeoutMs };
+    const call = {
+      kind: kind === "messages" ? this.#kindOf(bytes) : REQUEST_KIND,
+      body: bytes,
+      timeoutMs,
+    };
     this.#shards.calls.callMember(shardId, member, call, (outcome) => {
       if (outcome.ok && outcome.body instanceof Uint8Array) {
         this.questions.answered(name, { kind: "receivers", requestId, bytes: outcome.body });
       } else this.questions.failed(name, requestId);
     });
     return true;
+  }
+
+  #kindOf(batch: Uint8Array): string {
+    const isOfLog = readHead(asBuffer(batch))!.incarnation === LOG_INCARNATION;
+    return isOfLog && !this.#post.leads() ? COPY_KIND : KIND;
   }
 }
 
@@ -133,6 +156,8 @@ export class Outbox {
   #waiting: Done[] = [];
   /** The batch holds a message of an entry that is being applied, and cannot be sent before that finishes. */
   #followsApplied = false;
+  /** If the batch has messages of the log, the number of the last one. */
+  #lastLogged: number | null = null;
   /** The number of batches sent. */
   #sent = 0;
   /** The last batch has no acknowledgement yet. */
@@ -151,6 +176,7 @@ export class Outbox {
   }
 
   add(publication: Publication, afterIndex: number | null, done: Done): void {
+    if (this.#lastLogged !== null) this.#sendBatch();
     if (this.#batch.count === 0) {
       if (this.#post.peers().length === 0) {
         const others = this.#post.others().length;
@@ -161,8 +187,24 @@ export class Outbox {
       this.#post.soon(this.#send);
     }
     this.#followsApplied ||= afterIndex === null;
-    this.#batch.add(publication, afterIndex ?? 0);
     this.#waiting.push(done);
+    this.#append(publication, afterIndex ?? 0);
+  }
+
+  /** Adds a message of the log, for which no client waits. A batch has either consecutive ones, or none. */
+  addLogged(publication: Publication, origin: BatchOrigin): void {
+    const [{ count }] = origin.before;
+    if (this.#lastLogged !== count) {
+      this.#sendBatch();
+      this.#batch.origin = origin;
+      this.#post.soon(this.#send);
+    }
+    this.#lastLogged = count + 1;
+    this.#append(publication, 0);
+  }
+
+  #append(publication: Publication, afterIndex: number): void {
+    this.#batch.add(publication, afterIndex);
     this.#gathering.reached(this.#batch.count);
     if (this.#batch.sizeBytes >= limits.BATCH_BYTES_MAX && !this.#followsApplied) this.#sendBatch();
   }
@@ -189,11 +231,13 @@ export class Outbox {
     const batch = ++this.#sent;
     const reachedIndex = this.#followsApplied ? this.#post.reachedIndex() : 0;
     this.#followsApplied = false;
+    const incarnation = this.#lastLogged === null ? this.#post.incarnation : LOG_INCARNATION;
+    this.#lastLogged = null;
     const others = this.#post.others().length;
     let silent = others;
     this.#ports.questions.ask({
       kind: "messages",
-      bytes: this.#batch.take(this.#post.incarnation, reachedIndex),
+      bytes: this.#batch.take(incarnation, reachedIndex),
       answered: (bytes) => {
         silent--;
         addCounts(receivers, bytes);

@@ -6,6 +6,8 @@ import type { ShardsView } from "../../cluster/shards/shards-view.ts";
 import { encodeReply } from "../../engine/resp/encoded-reply.ts";
 import { hasSlot, slotOf, type SlotRanges } from "../../engine/shards/slots.ts";
 import type { MessageReceiver } from "../../cluster/replica/peers/pubsub-relay.ts";
+import type { ReplicaView } from "../../cluster/replica/replica-view.ts";
+import { deliversInApply } from "../../engine/replay/level-rules.ts";
 import type { MessageWord } from "../../cluster/replica/transport.ts";
 import { Deliveries, Subscriptions, KINDS } from "./subscriptions.ts";
 import { DueBatches, Inbox } from "./inbox.ts";
@@ -24,7 +26,11 @@ import { PEER_REPLY_MS_MAX } from "./limits.ts";
 import { emptyBatch } from "./message-batch.ts";
 import { OtherShards, Outbox, type Done } from "./outbox.ts";
 import { EventChannels, KeyEvent } from "../../engine/commands/key-event.ts";
-import type { KeyChangeListener } from "../../engine/state-machine/key-changes.ts";
+import type {
+  KeyChangeListener,
+  MessageCounts,
+  MessageListener,
+} from "../../engine/state-machine/key-changes.ts";
 
 const PREFIXES = ["__keyspace@", "__keyevent@"];
 
@@ -127,6 +133,7 @@ export class PubSubCounters {
 export interface PubSubPorts {
   readonly post: PubSubTransport;
   readonly shards: ShardsView;
+  readonly replica: Pick<ReplicaView, "clusterId" | "isCatchingUp" | "membership">;
   readonly logger: Pick<ServerLogger, "warn">;
   nowMs(): number;
   after(milliseconds: number, run: () => void): void;
@@ -139,7 +146,7 @@ export interface PubSubPorts {
   knowsUsers(): boolean;
 }
 
-export class PubSub implements MessageReceiver {
+export class PubSub implements MessageReceiver, MessageListener {
   readonly counters: PubSubCounters = new PubSubCounters();
   readonly #ports: PubSubPorts;
   readonly #subscriptions = new Subscriptions();
@@ -163,7 +170,7 @@ export class PubSub implements MessageReceiver {
   readonly #logLimiter = new LogLimiter(LOG_INTERVAL_MS);
 
   constructor(ports: PubSubPorts) {
-    const { post, shards } = ports;
+    const { post, shards, replica } = ports;
     this.#ports = ports;
     const nowMs = (): number => ports.nowMs();
     this.#questions = new PeerQuestions(post, nowMs);
@@ -178,7 +185,8 @@ export class PubSub implements MessageReceiver {
       unconfirmed: (count: number): void => void (counters.unconfirmed += count),
       delivered: (count: number): void => void (counters.delivered += count),
       origin: () => this.#gaps.origin(),
-      arrived: (batch: Buffer, from?: NodeId): void => this.#gaps.arrived(batch, from ?? null),
+      arrived: (batch: Buffer, from?: NodeId): number =>
+        this.#gaps.arrived(batch, from !== undefined),
       answer: (request: Buffer) => this.requests.answer(request, false),
     };
     this.outbox = new Outbox({ ...shared, questions: this.#questions });
@@ -196,7 +204,11 @@ export class PubSub implements MessageReceiver {
     this.#gaps = new GapWatch({
       post,
       requests,
+      clusterId: () => replica.clusterId,
+      deliversInApply: () => deliversInApply(replica.membership.featureLevel()),
       hasSubscribers: () => !subscriptions.isEmpty,
+      wouldMiss: (atMs) =>
+        !subscriptions.isEmpty && subscriptions.clientsSince(atMs, RECEIVES.plain).length > 0,
       missed: (kind, atMs) => this.#interrupt(subscriptions.clientsSince(atMs, RECEIVES[kind])),
     });
     const overflowed = (): void =>
@@ -275,10 +287,12 @@ export class PubSub implements MessageReceiver {
     if (client.subscriptions !== null) this.counters.droppedClients++;
   }
 
-  /** Returns the distinct subscribed names in this shard that match `pattern`. For other nodes, it uses the replicated counts. */
-  names(kind: SubscriptionKind, pattern: string | null): readonly string[] {
+  /** Returns the distinct subscribed names in this shard that match `pattern`. See `SubscribersView.names` for the other nodes. */
+  names(kind: SubscriptionKind, pattern: string | null): readonly string[] | null {
     const { post } = this.#ports;
-    const elsewhere = post.subscribers()?.names(kind, pattern, post.nodeId) ?? [];
+    const table = post.subscribers();
+    const elsewhere = table === null ? [] : table.names(kind, pattern, post.nodeId);
+    if (elsewhere === null) return null;
     return [...new NameSet([...this.#subscriptions.names(kind, pattern), ...elsewhere])];
   }
 
@@ -317,14 +331,34 @@ export class PubSub implements MessageReceiver {
     return receivers;
   }
 
-  /** Delivers nothing, and closes the subscribers that would have received the message. */
-  withhold(publication: Publication): void {
-    this.#deliveries.withhold(publication, 1);
+  /** For a message or event of the log. Entries that are replayed after a start may be old or new, so they close its subscribers. */
+  deliverApplied(publication: Publication): void {
+    if (this.#ports.replica.isCatchingUp()) this.#deliveries.withhold(publication, 1);
+    else this.deliver(publication);
+  }
+
+  logged(publication: Publication, number: number, isOwn: boolean): void {
+    if (isOwn) this.counters.published++;
+    this.deliverApplied(publication);
+    const { shards, replica } = this.#ports;
+    if (publication.isShard || !shards.isSharded) return;
+    const origin = this.#gaps.logged(number);
+    if (replica.isCatchingUp()) return;
+    if (publication.channel.length + publication.message.length > this.publicationBytesMax)
+      return this.#warn(
+        "a script published a message that is too large for other shards, so their subscribers are closed",
+      );
+    this.#otherShards.outbox.addLogged(publication, origin);
+  }
+
+  skipped(kind: keyof MessageCounts, number: number): void {
+    if (kind === "plain") this.#gaps.logged(number);
+    this.#interrupt(this.#subscriptions.clientsSince(Infinity, RECEIVES[kind]));
   }
 
   /** Gives up a message that cannot be sent. The subscribers that miss it are closed. */
   discard(publication: Publication): void {
-    this.withhold(publication);
+    this.#deliveries.withhold(publication, 1);
     this.#gaps.published(publication.isShard);
   }
 
@@ -408,10 +442,6 @@ export class PubSub implements MessageReceiver {
   disconnected(peer: NodeId): void {
     this.#questions.disconnected(peer);
     this.requests.onDisconnected({ name: peer, shardId: null });
-  }
-
-  logged(origin: NodeId, index: number): void {
-    if (!this.#subscriptions.isEmpty) this.#gaps.logged(origin, index);
   }
 
   /** Call every 250 ms. */

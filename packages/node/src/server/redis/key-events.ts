@@ -2,11 +2,12 @@
  * Distributes key changes to WATCH, tracking and keyspace notifications. Each listener is registered only while it has clients, so without
  * any, a write costs one check.
  */
-import type { KeyChangeListener } from "../../engine/state-machine/key-changes.ts";
+import type { KeyChangeListener, MessageListener } from "../../engine/state-machine/key-changes.ts";
 
-export type KeyListener = Partial<Omit<KeyChangeListener, "listens">>;
+export type KeyListener = Partial<Omit<KeyChangeListener, "listens" | "messages">>;
 
 export class KeyEvents implements KeyChangeListener {
+  messages: MessageListener | undefined;
   /** Copied on write, so a listener that unregisters during a notification does not make others miss it. */
   #listeners: readonly KeyListener[] = [];
 

@@ -1,9 +1,11 @@
 import { expect, it } from "vitest";
 import {
   COUNTED_NAME_BYTES_MAX,
+  HASHED_CHANNELS_MAX,
   SUBSCRIBER_TABLE_BYTES_MAX,
   SubscriberTable,
 } from "../../../src/engine/state-machine/subscriber-table.ts";
+import { FEATURE_LEVEL_MAX, LEVEL_0_4 } from "../../../src/engine/feature-level.ts";
 import { sha1 } from "../../../src/platform/os/sha1.ts";
 import { CountFeed } from "../../../src/server/pubsub/replicated-counts.ts";
 import { COUNT_UPDATE_BYTES, COUNT_WAIT_TICKS } from "../../../src/server/pubsub/limits.ts";
@@ -13,7 +15,7 @@ import type { ClientView } from "../../../src/security/client/client-view.ts";
 const NEWS = { isShard: false, channel: Buffer.from("news") };
 
 function filled(): SubscriberTable {
-  const table = new SubscriberTable();
+  const table = new SubscriberTable(sha1);
   table.apply([
     "b",
     "",
@@ -51,10 +53,10 @@ it("an update of subscriber counts must name the version that it builds on, and 
 });
 
 it("a restored subscriber table has the same digest, counts and cost estimates", () => {
-  const [table, restored] = [filled(), new SubscriberTable()];
+  const [table, restored] = [filled(), new SubscriberTable(sha1)];
   restored.restore(table.record());
   const facts = (of: SubscriberTable): unknown[] => [
-    of.digest(sha1),
+    of.digest(),
     of.receivers(NEWS),
     of.matchingNs(4),
     of.listingNs(4),
@@ -64,7 +66,7 @@ it("a restored subscriber table has the same digest, counts and cost estimates",
 });
 
 function feedOf(names: readonly string[]) {
-  const [table, subscriptions] = [new SubscriberTable(), new Subscriptions()];
+  const [table, subscriptions] = [new SubscriberTable(sha1), new Subscriptions()];
   const [due, results]: [(() => void)[], (number | string)[]] = [[], []];
   const feed = new CountFeed({
     subscriptions,
@@ -88,16 +90,58 @@ function feedOf(names: readonly string[]) {
   return { table, feed, commit, results };
 }
 
-it("a large update of subscriber counts is split, and channels are left out if their name is too long or the table is full", () => {
-  const count = SUBSCRIBER_TABLE_BYTES_MAX / COUNTED_NAME_BYTES_MAX;
-  const names = Array.from({ length: count }, (_, at) =>
-    `${at}`.padEnd(COUNTED_NAME_BYTES_MAX, "x"),
-  );
-  const { table, commit, results } = feedOf([`${names[0]}x`, ...names]);
+/** One more than fit into the table. */
+const LONG_NAMES = Array.from(
+  { length: SUBSCRIBER_TABLE_BYTES_MAX / COUNTED_NAME_BYTES_MAX },
+  (_, at) => `${at}`.padEnd(COUNTED_NAME_BYTES_MAX, "x"),
+);
+
+it("a large update of subscriber counts is split, and only a channel whose name is too long is left out", () => {
+  const names = [`${LONG_NAMES[0]}x`, ...LONG_NAMES];
+  const { table, commit, results } = feedOf(names);
   commit();
   expect(results.length).toBeGreaterThanOrEqual(SUBSCRIBER_TABLE_BYTES_MAX / COUNT_UPDATE_BYTES);
-  expect(results.filter((leftOut) => leftOut !== 0)).toEqual([1]);
-  expect(table.names("channel", null)).toHaveLength(count - 1);
+  expect(new Set(results)).toEqual(new Set([0]));
+  expect(names.map((name) => table.count("channel", name))).toEqual([
+    0,
+    ...LONG_NAMES.map(() => 1),
+  ]);
+});
+
+const FILLING = ["a", "", "1", ...LONG_NAMES.flatMap((name) => ["channel", name, "1"])];
+const LAST = LONG_NAMES.at(-1)!;
+
+it("a full subscriber table counts further channels and patterns, also after a restore", () => {
+  const [table, restored] = [new SubscriberTable(sha1), new SubscriberTable(sha1)];
+  const pattern = `${"x".repeat(4000)}*`;
+  const patterns = Array.from({ length: 20 }, (_, at) => ["pattern", `${at}${pattern}`, "1"]);
+  table.apply(FILLING);
+  expect(
+    table.apply(["b", "", "1", ...patterns.flat(), "channel", "news", "2", "shard", "news", "5"]),
+  ).toBe(0);
+  restored.restore(table.record());
+  for (const each of [table, restored]) {
+    expect([each.receivers(NEWS), each.receivers({ ...NEWS, isShard: true })]).toEqual([2, 5]);
+    expect(each.receivers({ isShard: false, channel: Buffer.from(LONG_NAMES[3]) })).toBe(2);
+    expect(each.names("channel", null)).toBeNull();
+    expect(each.names("pattern", null)).toHaveLength(patterns.length);
+    // A hashed channel stays hashed when its name would fit again.
+    each.drop("a");
+    each.apply(["b", "1", "2", "channel", "news", "3", "shard", "news", "0"]);
+    expect(each.receivers(NEWS)).toBe(3);
+  }
+  expect(restored.digest()).toBe(table.digest());
+  table.apply(["b", "2", "3", "channel", "news", "0"]);
+  expect([table.receivers(NEWS), table.names("channel", null)]).toEqual([0, []]);
+});
+
+it.each([
+  ["beyond HASHED_CHANNELS_MAX", 0, FEATURE_LEVEL_MAX],
+  ["in a log of release 0.4.0", HASHED_CHANNELS_MAX, LEVEL_0_4],
+])("a channel that does not fit is left out %s", (_when, hashedMax, level) => {
+  const table = new SubscriberTable(sha1, hashedMax);
+  expect(table.apply(FILLING, level)).toBe(1);
+  expect(table.count("channel", LAST)).toBe(0);
 });
 
 it("a node sends its subscriber counts again after the leader has removed them", () => {

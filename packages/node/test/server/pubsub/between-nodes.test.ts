@@ -6,7 +6,8 @@ import {
 } from "../../../src/server/pubsub/other-nodes.ts";
 import { PEER_REPLY_MS_MAX, HELD_MS_MAX } from "../../../src/server/pubsub/limits.ts";
 import { MessageBatch } from "../../../src/server/pubsub/message-batch.ts";
-import type { RawClient } from "../redis/support/raw-client.ts";
+import { LEVEL_0_4 } from "../../../src/engine/feature-level.ts";
+import { request, type RawClient } from "../redis/support/raw-client.ts";
 import {
   startTestServer,
   type TestServer,
@@ -253,8 +254,33 @@ it("a node stops reading from a pipelining publisher once heldAnswersMax of its 
   expect(await one.client.expectBytes(replies)).toBe(replies);
 });
 
-it("messages published in a transaction are delivered after its writes are applied, and its PUBLISH replies count only local subscribers", async () => {
+it.each([
+  ["script", [`EVAL return(redis.call('PUBLISH','c','second')) 0`]],
+  ["transaction", ["MULTI", "SET k 1", "PUBLISH c second", "EXEC"]],
+])(
+  "a %s enters the log only when its connection's PUBLISH has reached the other nodes",
+  async (_what, requests) => {
+    const [one, other] = await startNodes(2);
+    const here = await subscriber(one, "SUBSCRIBE", "c");
+    other.post.isPaused = true;
+    one.client.write(
+      ["SET k 0", "PUBLISH c first", ...requests]
+        .map((line) => request(...line.split(" ")))
+        .join(""),
+    );
+    expect(await here.reply()).toBe(message("c", "first"));
+    expect(await here.ask("PING")).toContain("pong");
+    expect([one.test.replica.index, one.test.replica.pending.length]).toEqual([11, 0]);
+    other.post.apply(11);
+    other.post.resume();
+    expect(await here.reply()).toBe(message("c", "second"));
+    expect(one.test.server.pubsub.counters).toMatchObject({ published: 2, delivered: 2 });
+  },
+);
+
+it("at the level of release 0.4.0, the client's node sends a transaction's messages after its writes", async () => {
   const [one, other] = await startNodes(2);
+  one.test.replica.runAtLevel(LEVEL_0_4);
   const here = await subscriber(one, "SUBSCRIBE", "c");
   const there = await subscriber(other, "SUBSCRIBE", "c");
   other.post.applied = 10;

@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from "vitest";
 import { KeyEvent, readEventClasses } from "../../../src/engine/commands/key-event.ts";
-import { PEER_REPLY_MS_MAX } from "../../../src/server/pubsub/limits.ts";
+import { MESSAGE_GRACE_TICKS, PEER_REPLY_MS_MAX } from "../../../src/server/pubsub/limits.ts";
 import { relayWithoutPeers } from "../../../src/server/pubsub/peer-questions.ts";
 import { FakeShards } from "../../cluster/shards/fake-shards.ts";
 import { request, type RawClient } from "../redis/support/raw-client.ts";
@@ -14,7 +14,7 @@ beforeEach(() => {
   network = new FakeShards(["a1", "b1", "b2"]);
 });
 
-async function start(name: string) {
+async function start(name: string, clusterId = "a") {
   const shards = network.node(name);
   const config = { notifyKeyspaceEvents: readEventClasses("EA")! };
   const messages = {
@@ -23,6 +23,7 @@ async function start(name: string) {
     soon: (run: () => void) => void setImmediate(run),
   };
   const test = await startTestServer({ shards, config, messages });
+  Object.assign(test.replica, { clusterId });
   const clientAfter = async (...words: string[]): Promise<RawClient> => {
     const client = await test.connect();
     await client.ask(...words);
@@ -43,6 +44,58 @@ describe("In a sharded cluster", () => {
     for (const listener of listeners) expect(await listener.read(expected.length)).toBe(expected);
     expect(network.callCount).toBeLessThan(texts.length / 10);
   });
+
+  /** Starts shard a with two nodes, and a subscriber in shard b. `apply` lets a node of a apply the log's messages with these numbers. */
+  async function logOfTwoNodes() {
+    network = new FakeShards(["a1", "a2", "b1"]);
+    const nodes = { a1: await start("a1"), a2: await start("a2") };
+    const b1 = await start("b1", "b");
+    const subscriber = await b1.clientAfter("SUBSCRIBE", "c");
+    const apply = async (name: keyof typeof nodes, ...numbers: number[]): Promise<void> => {
+      const { server } = nodes[name].test;
+      for (const number of numbers) {
+        const message = Buffer.from(String(number));
+        server.pubsub.logged({ isShard: false, channel: Buffer.from("c"), message }, number, false);
+      }
+      // This reply follows those to the earlier batches.
+      await nodes[name].clientAfter("PUBLISH", "other", "");
+    };
+    return { b1, subscriber, apply };
+  }
+
+  it("the messages of a shard's log reach another shard once and in order, from whichever node has them", async () => {
+    const { b1, subscriber, apply } = await logOfTwoNodes();
+    await apply("a1", 1, 2);
+    // This node has received the first three in a snapshot.
+    await apply("a2", 4);
+    await apply("a1", 3, 4, 5);
+    network.dead.add("a1");
+    await apply("a2", 5, 6);
+    const all = ["1", "2", "3", "4", "5", "6"]
+      .map((text) => request("message", "c", text))
+      .join("");
+    expect(await subscriber.read(all.length)).toBe(all);
+    for (let tick = 0; tick <= MESSAGE_GRACE_TICKS; tick++) b1.test.server.runMaintenance();
+    expect(await subscriber.ask("PING")).toContain("pong");
+  });
+
+  it.each([[[3]], [[]]])(
+    "a subscriber is closed if no node sends it the second message of another shard's log, and %j follow",
+    async (later) => {
+      const { b1, subscriber, apply } = await logOfTwoNodes();
+      await apply("a1", 1);
+      network.dead.add("b1");
+      await apply("a1", 2);
+      network.dead.delete("b1");
+      await apply("a1", ...later);
+      const closed = (): number => {
+        b1.test.server.runMaintenance();
+        return b1.test.server.pubsub.counters.interruptedClients;
+      };
+      await expect.poll(closed, { interval: 10 }).toBe(1);
+      expect(await subscriber.rest()).toBe(request("message", "c", "1"));
+    },
+  );
 
   it.each([
     ["the next message", "a1"],

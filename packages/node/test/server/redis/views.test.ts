@@ -436,6 +436,14 @@ describe("CONFIG", () => {
 });
 
 describe("TIME", () => {
+  it("follows the cluster's clock instead of the node's, and rises with every call", async () => {
+    const test = await startTestServer();
+    const client = await test.connect();
+    test.replica.nowMs += 60_000;
+    for (const microseconds of [123, 124])
+      expect(await client.ask("TIME")).toBe(`*2\r\n$10\r\n1700000060\r\n$3\r\n${microseconds}\r\n`);
+  });
+
   it("is the server's clock in seconds and microseconds", async () => {
     const test = await startTestServer();
     const client = await test.connect();

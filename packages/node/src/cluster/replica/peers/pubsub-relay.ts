@@ -12,8 +12,6 @@ export interface MessageReceiver {
   received(from: NodeId, word: MessageWord): void;
   /** The link to the peer broke, so open requests to it may never get a reply. */
   disconnected(peer: NodeId): void;
-  /** The entry at `index` has published a message, which `origin` has to send. */
-  logged(origin: NodeId, index: Index): void;
 }
 
 interface RelayContext extends ReplicaContext {

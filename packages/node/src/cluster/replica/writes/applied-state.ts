@@ -1,8 +1,8 @@
 /** Applies the committed entries to the state machine, and replaces the state when a snapshot is installed. */
-import type { Entry, Index, NodeId, SnapshotMeta } from "@ferrite/raft";
+import type { Entry, Index, SnapshotMeta } from "@ferrite/raft";
 import type { LogWriter } from "@ferrite/storage";
 import { ApplyQueue, type ApplyBudget } from "./apply-queue.ts";
-import { type BatchReader, uuidText } from "../../../engine/state-machine/batch.ts";
+import type { BatchReader } from "../../../engine/state-machine/batch.ts";
 import type { Proposals } from "./proposals.ts";
 import type { SessionVerdict } from "../../../engine/state-machine/sessions.ts";
 import type { ApplyListener } from "../../../engine/state-machine/apply-listener.ts";
@@ -27,7 +27,6 @@ interface ApplyContext extends ReplicaContext {
   readonly checks: StateChecks;
   readonly blockedWrites: BlockedWrites;
   readonly readRunner: ReadRunner;
-  readonly messages: { readonly receiver: { logged(origin: NodeId, index: Index): void } | null };
 }
 
 export class AppliedState extends ApplyQueue {
@@ -57,8 +56,6 @@ export class AppliedState extends ApplyQueue {
       stateWrite: (words, origin, index) => replica.checks.applied(words, origin, index),
       membersChanged: () => replica.members.changed(),
       waiting: replica.blockedWrites,
-      awaitsMessage: (originKey) =>
-        replica.messages.receiver?.logged(uuidText(originKey), replica.machine.appliedIndex + 1),
     };
   }
 

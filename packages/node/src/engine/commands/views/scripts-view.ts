@@ -38,7 +38,7 @@ export interface ScriptOutlet {
   ended(passesErrorOn: boolean): void;
   /** `redis.log` */
   logged(level: ScriptLogLevel, text: string): void;
-  /** PUBLISH or SPUBLISH */
+  /** A message that the log does not deliver, such as that of a script that runs as a read. */
   published(publication: Publication): void;
 }
 

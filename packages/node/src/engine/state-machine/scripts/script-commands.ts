@@ -20,7 +20,11 @@ import { isForScripts, isBlockingPop } from "../../commands/scripting/for-script
 import { ALLOW_OOM, NO_WRITES } from "../../commands/scripting/script-flags.ts";
 import { FEATURE_LEVEL_MAX } from "../../feature-level.ts";
 import { arityAt, hasRedis88Texts, hasRedis8Options, rollsBack } from "../../replay/level-rules.ts";
-import type { AudienceView, SubscribersView } from "../../commands/views/pubsub-view.ts";
+import type {
+  AudienceView,
+  Publication,
+  SubscribersView,
+} from "../../commands/views/pubsub-view.ts";
 import type {
   ScriptCall,
   ScriptCaller,
@@ -464,6 +468,10 @@ class NestedContext implements ScriptContext {
   happened(index: number, kind: KeyEvent, event: string): void {
     const { buffer, starts, ends } = this.argv;
     this.#changes.happened(buffer, starts[index], ends[index], kind, event);
+  }
+
+  published(publication: Publication): void {
+    this.#changes.published(publication, this.outlet !== null);
   }
 
   allChanged(database: number | null): void {

@@ -27,13 +27,14 @@ export class Scripts implements ScriptsView {
   readonly cache: ScriptCache;
   readonly libraries: Libraries;
   /** Only scripts and transactions read it. */
-  readonly subscribers: SubscriberTable = new SubscriberTable();
+  readonly subscribers: SubscriberTable;
   readonly #sha1: Sha1;
   readonly #runtimes: Runtimes;
 
   constructor(parts: ScriptsParts) {
     const { sha1 } = parts;
     this.#sha1 = sha1;
+    this.subscribers = new SubscriberTable(sha1);
     const commands = new ScriptCommands({ ...parts, scripts: this, subscribers: this.subscribers });
     const registered = new Map<string, Registered>();
     const runtimes = new Runtimes({
@@ -74,10 +75,6 @@ export class Scripts implements ScriptsView {
     if (this.#isEmpty()) return null;
     const hashes = [...this.cache.hashes(), this.libraries.hashes()];
     return this.#sha1(Buffer.from(hashes.map(String).join(";"))).toString("hex");
-  }
-
-  subscribersDigest(): string | null {
-    return this.subscribers.digest(this.#sha1);
   }
 
   #isEmpty(): boolean {

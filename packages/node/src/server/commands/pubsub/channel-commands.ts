@@ -2,7 +2,7 @@
 import { GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
 import type { Journal } from "@ferrite/storage";
 import type { Publication, SubscriptionKind } from "../../../engine/commands/views/pubsub-view.ts";
-import { replicatesSubscribers } from "../../../engine/replay/level-rules.ts";
+import { deliversInApply, replicatesSubscribers } from "../../../engine/replay/level-rules.ts";
 import { keyAt, keyRange } from "../../../engine/commands/builders.ts";
 import { edge, type EdgeContext } from "../edge-command.ts";
 import type { EdgeCommand, KeySpec, ScriptContext } from "../../../engine/commands/command.ts";
@@ -86,13 +86,16 @@ const NONE: ReadonlySet<string> = new Set();
 function runPublish(context: EdgeContext, isShard: boolean): void {
   const { argv, reply, client, server } = context;
   const { pubsub } = server;
+  const publication = { isShard, channel: argv.bytes(1), message: argv.bytes(2) };
+  const { journal } = server.replica.keyspace;
+  // The transaction is being applied, and every node delivers its messages.
+  if (journal.isOpen && deliversInApply(server.replica.membership.featureLevel()))
+    return reply.integer(pubsub.allReceivers(publication));
   const sizeBytes = argv.length(1) + argv.length(2);
   if (sizeBytes > pubsub.publicationBytesMax) {
     const text = `ERR a message and its channel may have ${pubsub.publicationBytesMax} bytes (peer-frame-bytes-max)`;
     return reply.error(text);
   }
-  const publication = { isShard, channel: argv.bytes(1), message: argv.bytes(2) };
-  const { journal } = server.replica.keyspace;
   if (journal.holdsEffects) {
     sendAfterCommit(journal, publication, (held) => {
       pubsub.deliver(held);
@@ -114,7 +117,7 @@ function runPublish(context: EdgeContext, isShard: boolean): void {
   });
 }
 
-/** Only the node of the script's client sends the message. The reply must be identical on all nodes, so it uses replicated counts. */
+/** The reply must be identical on all nodes, so it uses replicated counts. */
 function publishInScript(context: ScriptContext, isShard: boolean): void {
   const { argv, reply, audience, outlet, keyspace, subscribers } = context;
   const isReplicated = replicatesSubscribers(context.featureLevel);
@@ -123,8 +126,8 @@ function publishInScript(context: ScriptContext, isShard: boolean): void {
   const publication = { isShard, channel: argv.bytes(1), message: argv.bytes(2) };
   // Every node charges the memory of the held message, so that all reach the same verdict.
   if (journal.isOpen) journal.copiedBytes += HELD_MESSAGE_BYTES + argv.length(1) + argv.length(2);
-  if (outlet !== null) sendAfterCommit(journal, publication, (held) => outlet.published(held));
-  else journal.afterCommit(() => audience?.publishedElsewhere());
+  if (audience !== null && deliversInApply(context.featureLevel)) context.published(publication);
+  else if (outlet !== null) sendAfterCommit(journal, publication, (held) => outlet.published(held));
   reply.integer((isReplicated ? subscribers : audience)?.receivers(publication) ?? 0);
 }
 

@@ -19,6 +19,9 @@ function wrongCountText(argv: Argv): string {
   return `ERR unknown subcommand or wrong number of arguments for '${quotedArgument(argv, 1)}'. Try PUBSUB HELP.`;
 }
 
+const TOO_MANY_TO_LIST =
+  "ERR too many channels have subscribers to list them in a script or transaction";
+
 const FACTS = { group: "pubsub", since: "2.8.0", scriptsNeedLevel: LEVEL_0_4 } as const;
 
 const pubsubChannels: EdgeCommand = edge("pubsub|channels", FACTS, {
@@ -46,7 +49,7 @@ function namesInScript(
   { subscribers, budget }: ScriptContext,
   kind: SubscriptionKind,
   pattern: string | null,
-): readonly string[] {
+): readonly string[] | null {
   budget?.require(subscribers.listingNs(pattern?.length ?? 0), 0);
   return subscribers.names(kind, pattern);
 }
@@ -63,7 +66,8 @@ function runChannels(context: EdgeContext, kind: SubscriptionKind): void {
   );
 }
 
-function replyNames(reply: Reply, names: readonly string[]): void {
+function replyNames(reply: Reply, names: readonly string[] | null): void {
+  if (names === null) return reply.error(TOO_MANY_TO_LIST);
   reply.array(names.length);
   for (const name of names) reply.bulk(Buffer.from(name, "latin1"));
 }
@@ -138,13 +142,13 @@ const pubsubNumpat: EdgeCommand = edge("pubsub|numpat", FACTS, {
   flags: ["pubsub", "loading", "stale"],
   run: (context) => {
     const { pubsub } = context.server;
-    if (context.answersNow) return context.reply.integer(pubsub.names("pattern", null).length);
+    if (context.answersNow) return context.reply.integer(pubsub.names("pattern", null)!.length);
     const answer = context.answerLater();
     pubsub.everywhere.names("pattern", null, (names) =>
       answer((reply) => reply.integer(names.length)),
     );
   },
-  runInScript: (context) => context.reply.integer(namesInScript(context, "pattern", null).length),
+  runInScript: (context) => context.reply.integer(namesInScript(context, "pattern", null)!.length),
 });
 
 const pubsubHelp: EdgeCommand = helpCommand("pubsub", { group: "pubsub", since: "6.2.0" }, [

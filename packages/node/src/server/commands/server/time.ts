@@ -6,11 +6,11 @@ const MICROSECONDS_PER_SECOND = 1_000_000;
 
 /** TIME: this node's clock, in seconds and microseconds. */
 export const time: EdgeCommand = edge("time", "server", {
-  summary: "Returns the server's time",
+  summary: "Returns the cluster's time, by which keys expire",
   since: "2.6.0",
   flags: ["loading", "stale", "fast"],
   tips: ["nondeterministic_output"],
-  run: ({ reply, server }) => replyTime(reply, server.nowMicroseconds()),
+  run: ({ reply, server }) => replyTime(reply, server.clusterMicroseconds()),
   runInScript: (context) => replyTime(context.reply, context.nowMicroseconds()),
 });
 

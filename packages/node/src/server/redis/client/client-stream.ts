@@ -290,6 +290,10 @@ export abstract class ClientStream extends ClientState implements Guest, Notifie
     this.#checkOutputLimit();
   }
 
+  get hasHeldAnswers(): boolean {
+    return this.output.heldAnswers > 0;
+  }
+
   /** Whether the replies that complete later (`answerLater`) use at least this fraction of their count or byte limit. */
   holdsMany(part: number): boolean {
     const { heldAnswers, heldRequestBytes } = this.output;

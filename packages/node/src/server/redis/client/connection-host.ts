@@ -193,6 +193,7 @@ export abstract class ConnectionHost implements ServerView {
   #config: NodeConfig;
   readonly #moduleLogLimiter = new LogLimiter(MODULE_LOG_INTERVAL_MS);
   #hasLoggedTls = false;
+  #lastMicroseconds = 0;
   peakMemoryBytes = 0;
   tcpPort: number;
 
@@ -246,9 +247,7 @@ export abstract class ConnectionHost implements ServerView {
     const keyspaceEvents = new KeyspaceEvents({
       shards,
       classes: () => replica.settings.current.keyspaceEvents ?? this.#config.notifyKeyspaceEvents,
-      // Entries that are replayed after a start may describe old events or new ones.
-      deliver: (event) =>
-        replica.isCatchingUp() ? this.pubsub.withhold(event) : this.pubsub.deliver(event),
+      deliver: (event) => this.pubsub.deliverApplied(event),
       missed: () => this.pubsub.missedKeyspaceEvents(),
     });
     // Keyspace notifications and tracking observe keys only while they have clients.
@@ -260,9 +259,11 @@ export abstract class ConnectionHost implements ServerView {
       publicationBytesMax: () => this.#config.peerFrameBytesMax - PEER_FRAME_OVERHEAD_BYTES,
       isSendingBehind: () => this.flushRound.isBehind,
       knowsUsers,
+      replica,
       logger: this.logger,
       audienceChanged: (hasAny) => keyEvents[hasAny ? "listen" : "leave"](keyspaceEvents),
     });
+    keyEvents.messages = this.pubsub;
     this.tracking = new Tracking({
       knowsUsers,
       clientById: (id) => this.clientById(id),
@@ -382,5 +383,12 @@ export abstract class ConnectionHost implements ServerView {
 
   nowMicroseconds(): number {
     return this.clock.nowMicroseconds();
+  }
+
+  /** The cluster's clock has whole milliseconds, so this node's clock supplies the fraction. */
+  clusterMicroseconds(): number {
+    const now = this.replica.logicalNowMs() * 1000 + (this.clock.nowMicroseconds() % 1000);
+    const isRepeated = now <= this.#lastMicroseconds && now > this.#lastMicroseconds - 2000;
+    return (this.#lastMicroseconds = isRepeated ? this.#lastMicroseconds + 1 : now);
   }
 }

@@ -15,6 +15,7 @@ import type {
   RunnableCommand,
   WriteCommand,
 } from "../../../engine/commands/command.ts";
+import { isPublish } from "../../../engine/commands/views/pubsub-view.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
 import type { Decoder } from "../../../engine/resp/decoder.ts";
 import { encodeMultibulk } from "../../../engine/resp/multibulk.ts";
@@ -80,6 +81,8 @@ export class Dispatcher {
    */
   #admitted: RunnableCommand | null = null;
   #admittedBefore: RunnableCommand | null = null;
+  /** A PUBLISH of this connection may not have reached all nodes yet. */
+  #followsPublish = false;
 
   constructor(decoder: Decoder, parts: Omit<DispatchParts, "confirmation">) {
     const { client, context, pipeline, reads } = parts;
@@ -136,6 +139,15 @@ export class Dispatcher {
     if (command === null) return this.#dispatchUnknown(argv, buffer, start, end);
     // As in Redis, this is set even for a rejected command, so that ACL LOG shows it in the client's info.
     client.lastCommand = command;
+    if (
+      this.#followsPublish &&
+      (runsScript(command) || (isPublish(command) && transactions.isRunnable))
+    ) {
+      // The messages of a script or transaction travel through the log, and could overtake it.
+      if (!this.#pipeline.isEmpty) return 0;
+      if (client.hasHeldAnswers) return HELD_UP;
+      this.#followsPublish = false;
+    }
     const isAdmitted = command === this.#admitted || command === this.#admittedBefore;
     // Credentials can go stale at any moment.
     if (!isAdmitted || host.guard.credentialsRefusal() !== null) {
@@ -191,6 +203,7 @@ export class Dispatcher {
         }
         return this.#read(command, argv, lastReadMs);
       default:
+        this.#followsPublish ||= isPublish(command);
         if (isConfirmed(command) && client.confirmsReads) {
           return this.#readConfirmed(command, argv, sizeBytes);
         }

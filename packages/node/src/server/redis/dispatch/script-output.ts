@@ -139,7 +139,6 @@ export class ScriptOutput implements ScriptRequester, ScriptOutlet {
       return pubsub.discard(publication);
     }
     pubsub.deliver(publication);
-    // Relay the message after the script's writes, if any. A read-only script may run outside the log.
     pubsub.relay(publication, null);
   }
 
