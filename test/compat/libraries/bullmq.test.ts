@@ -51,6 +51,22 @@ class Work {
   }
 }
 
+test("getWorkers() finds a worker at another node", async () => {
+  const queue = new Queue("dashboard", { connection: at(0) });
+  const worker = new Worker("dashboard", () => Promise.resolve(), { connection: at(1) });
+  try {
+    await worker.waitUntilReady();
+    await eventually(
+      "the worker is listed",
+      async () => (await queue.getWorkers()).length > 0,
+      10_000,
+    );
+    expect(await queue.getWorkers()).toHaveLength(1);
+  } finally {
+    await Promise.all([queue.close(), worker.close()]);
+  }
+});
+
 test("BullMQ completes every job across a failover, and runs no job on two workers at once", async () => {
   const work = new Work();
   const queue = keep(new Queue(QUEUE, { connection: at(0) }));

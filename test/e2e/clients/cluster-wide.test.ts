@@ -1,4 +1,4 @@
-/** Tests subscriber counts, detection of lost pub/sub messages, CLIENT KILL and CLIENT PAUSE across real nodes and shards. */
+/** Tests subscriber counts, detection of lost pub/sub messages, and the CLIENT commands across real nodes and shards. */
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { pause, TestCluster, until } from "../harness/cluster.ts";
 import type { RespClient, RespValue } from "../harness/resp-client.ts";
@@ -21,6 +21,14 @@ async function publish(at: TestCluster, node: number, room: string): Promise<Res
 
 async function transact(client: RespClient, ...commands: string[][]): Promise<RespValue> {
   return (await Promise.all(client.pipeline([["MULTI"], ...commands, ["EXEC"]]))).at(-1)!;
+}
+
+/** Redirects the invalidations of `reader` to `target`, and returns the target's ID. */
+async function redirect(reader: RespClient, target: RespClient): Promise<string> {
+  const id = `${(await target.call("CLIENT", "ID")) as number}`;
+  await target.call("SUBSCRIBE", "__redis__:invalidate");
+  expect(await reader.call("CLIENT", "TRACKING", "ON", "REDIRECT", id)).toBe("OK");
+  return id;
 }
 
 /** Counts the messages that the subscriber gets from now on. */
@@ -131,6 +139,33 @@ describe("In a cluster of three nodes", () => {
     expect(new Set(await Promise.all(writes))).toEqual(new Set([1, 2, 3]));
   });
 
+  it("a redirect's target gets the invalidations of another node, and is closed when that node is killed", async () => {
+    const [reader, target] = [await cluster.client(0), await cluster.client(1)];
+    await redirect(reader, target);
+    const readerId = (await reader.call("CLIENT", "ID")) as number;
+    await reader.call("GET", "cached");
+    const message = target.next();
+    await cluster.call(2, "SET", "cached", "1");
+    expect(await message).toEqual(["message", "__redis__:invalidate", ["cached"]]);
+    await cluster.end(0, "SIGKILL");
+    await until("the target is closed", () => !target.isOpen);
+    cluster.spawn(0);
+    await cluster.ready(0);
+    expect(await cluster.call(0, "CLIENT", "ID")).toBeGreaterThan(readerId);
+  });
+
+  it("a subscriber gets the keymiss event of a read at another node once", async () => {
+    await cluster.call(0, "CONFIG", "SET", "notify-keyspace-events", "Em");
+    const subscriber = await clientAfter(cluster, 1, "SUBSCRIBE", "__keyevent@0__:keymiss");
+    for (const node of [0, 1, 2]) {
+      const message = subscriber.next();
+      await cluster.call(node, "GET", `missing:${node}`);
+      expect(await message).toEqual(["message", "__keyevent@0__:keymiss", `missing:${node}`]);
+    }
+    subscriber.close();
+    await cluster.call(0, "CONFIG", "SET", "notify-keyspace-events", "");
+  });
+
   it("a killed node's subscribers are no longer counted, and its crash and restart disconnect no other subscriber", async () => {
     const dying = await cluster.leader();
     const staying = (dying + 1) % 3;
@@ -171,6 +206,26 @@ describe("In a sharded cluster", () => {
     });
     await first.call(0, "CLIENT", "UNPAUSE");
     expect(await write).toBe("OK");
+  });
+
+  it("CLIENT LIST, UNBLOCK and REDIRECT reach the other shards", async () => {
+    const [first, second] = cluster.shards;
+    await Promise.all([first.newestLevel(), second.newestLevel()]);
+    const [reader, target] = [await second.client(0), await first.client(0)];
+    const id = await redirect(reader, target);
+    expect(await reader.call("CLIENT", "LIST", "ID", id)).toContain(" flags=P ");
+    await reader.call("GET", "{a}key");
+    const message = target.next();
+    await reader.call("SET", "{a}key", "2");
+    expect(await message).toEqual(["message", "__redis__:invalidate", ["{a}key"]]);
+    const readerId = `${(await reader.call("CLIENT", "ID")) as number}`;
+    const pop = reader.call("BLPOP", "{a}jobs", "0");
+    await until(
+      "it is unblocked",
+      async () => (await first.call(0, "CLIENT", "UNBLOCK", readerId)) === 1,
+    );
+    expect(await pop).toBeNull();
+    for (const client of [reader, target]) client.close();
   });
 
   it("PUBLISH in a script counts the subscribers of another shard until their node is killed", async () => {

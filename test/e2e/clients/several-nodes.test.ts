@@ -1,6 +1,6 @@
 /** An application behind a load balancer, with connections to different nodes. */
 import { afterAll, beforeAll, expect, it } from "vitest";
-import type { TestCluster } from "../harness/cluster.ts";
+import { until, type TestCluster } from "../harness/cluster.ts";
 import { acquireSharedCluster, releaseSharedCluster } from "../harness/shared-cluster.ts";
 import type { RespClient } from "../harness/resp-client.ts";
 
@@ -28,15 +28,38 @@ afterAll(async () => {
   await releaseSharedCluster();
 });
 
-it("a client ID from another node never matches a local connection", async () => {
-  const [here] = clients[0];
-  for (const there of clients.slice(1).flat()) {
-    const id = `${(await there.call("CLIENT", "ID")) as number}`;
-    expect(await here.call("CLIENT", "TRACKING", "ON", "REDIRECT", id)).toMatchObject({
-      text: "ERR The client ID you want redirect to does not exist",
-    });
-    expect(await here.call("CLIENT", "LIST", "ID", id)).toBe("");
+it("CLIENT LIST at any node shows each connection of all nodes once, under its own ID", async () => {
+  const all = clients.flat();
+  const ids = await Promise.all(all.map((client) => client.call("CLIENT", "ID")));
+  for (const [at, client] of all.entries()) await client.call("CLIENT", "SETNAME", `worker-${at}`);
+  expect(new Set(ids).size).toBe(all.length);
+  for (const [client] of clients) {
+    const list = (await client.call("CLIENT", "LIST")) as string;
+    const workers = Array.from(
+      list.matchAll(/^id=(\d+) .* name=worker-(\d+) /gm),
+      (found) => [Number(found[2]), Number(found[1])] as const,
+    );
+    expect(workers.toSorted(([one], [other]) => one - other)).toEqual([...ids.entries()]);
   }
+});
+
+it("CLIENT UNBLOCK ends a blocking pop at another node, which then takes no element", async () => {
+  const [[admin], [worker]] = clients;
+  const id = `${(await worker.call("CLIENT", "ID")) as number}`;
+  const pop = worker.call("BLPOP", "jobs", "0");
+  await until("it is unblocked", async () => (await admin.call("CLIENT", "UNBLOCK", id)) === 1);
+  await admin.call("RPUSH", "jobs", "a");
+  expect(await pop).toBeNull();
+  expect(await admin.call("LLEN", "jobs")).toBe(1);
+});
+
+it("OBJECT IDLETIME counts a read at another node", async () => {
+  const [[cleaner], [reader]] = clients;
+  await cleaner.call("SET", "session", "1");
+  const idleTime = async () => (await cleaner.call("OBJECT", "IDLETIME", "session")) as number;
+  await until("the key is idle", async () => (await idleTime()) >= 3);
+  await reader.call("GET", "session");
+  expect(await idleTime()).toBeLessThan(3);
 });
 
 it.each([

@@ -115,9 +115,10 @@ describe.skipIf(mayBeSkipped)("The web console of a sharded cluster", () => {
       /** Returns the number of commands that the shard runs, and of bytes that it sends, while the console opens a key. */
       const cost = async (key: string, text: string): Promise<readonly number[]> => {
         const counts = async (): Promise<number[]> => {
+          // The node lists its own clients last.
           const line = ((await client.call("client", "list")) as string)
             .split("\n")
-            .find((each) => /name=console-data .*user=ops/.test(each));
+            .findLast((each) => /name=console-data .*user=ops/.test(each));
           return ["tot-cmds", "tot-net-out"].map((name) =>
             Number(new RegExp(`${name}=(\\d+)`).exec(line!)![1]),
           );

@@ -4,6 +4,7 @@
  */
 import { existsSync } from "node:fs";
 import { formatHostPort } from "@ferrite/node/config";
+import { CLIENT_IDS_PER_SHARD } from "@ferrite/node/slots";
 import type { Requester } from "../../connection/node-session.ts";
 import { CliError } from "../../errors.ts";
 import { pause } from "../../stop-signal.ts";
@@ -199,13 +200,12 @@ export class SourceHold {
 async function readClients(server: Requester): Promise<readonly Client[]> {
   const [list] = await server.ask([["CLIENT", "LIST"]]);
   if (typeof list === "string") {
-    return list
-      .split("\n")
+    const lines = list.split("\n");
+    const own = lines.findLast((line) => / cmd=client(?:\|list)? /.test(line));
+    // A sharded Ferrite lists the clients of all shards, and each shard is asked.
+    return lines
       .filter((line) => line !== "" && !/ name=sentinel-| flags=\w*[SM]/.test(line))
-      .filter(
-        (_, at, lines) =>
-          at !== lines.findLastIndex((each) => / cmd=client(?:\|list)? /.test(each)),
-      )
+      .filter((line) => line !== own && (own === undefined || shardOf(line) === shardOf(own)))
       .map((line) => ({
         address: printable(/ addr=(\S+)/.exec(line)?.[1] ?? ""),
         isBlocked: / flags=\w*b/.test(line),
@@ -219,6 +219,10 @@ async function readClients(server: Requester): Promise<readonly Client[]> {
     address: null,
     isBlocked: at < Number(facts.get("blocked_clients")),
   }));
+}
+
+function shardOf(clientLine: string): number {
+  return Math.floor(Number(/^id=(\d+)/.exec(clientLine)?.[1] ?? 0) / CLIENT_IDS_PER_SHARD);
 }
 
 function isRefusedConnection(error: unknown): boolean {

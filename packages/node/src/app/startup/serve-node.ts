@@ -2,7 +2,6 @@
  * Assembles the client-facing parts of a node: access control, indexes, HTTP and the RESP ports. start-node.ts
  * assembles the replica beneath them.
  */
-import { randomInt } from "node:crypto";
 import { SemanticCacheIndex } from "../../search/semantic-cache/cache-index.ts";
 import { AGREED_FIELDS } from "../../engine/commands/agreed-settings.ts";
 import { isolationRule } from "../../engine/shards/slot-map.ts";
@@ -19,6 +18,8 @@ import { systemClock, type HostOptions } from "../../server/redis/client/connect
 import { serveGatheredReads } from "../../server/redis/dispatch/late-requests.ts";
 import { RespServer } from "../../server/redis/server.ts";
 import { clientLimitProblem } from "./boot/client-limits.ts";
+import { ClientIds } from "./identity/client-ids.ts";
+import { INCARNATIONS_PER_START, reserveStart } from "./identity/identity.ts";
 import { startHttp } from "./wiring/node-http.ts";
 import { CLOCK_NOTICE_INTERVAL_MS, ClockNotice } from "./log-notices.ts";
 import { applyEdits, beginSettings, type ConfiguredSettingsParts } from "./configured-settings.ts";
@@ -174,11 +175,27 @@ function startDocumentIndexes(
 /** Backstops: both steps have their own shorter timeouts (draining.ts, server/redis/limits.ts). */
 const HANDOVER_TIMEOUT_MS = 10_000;
 const CLIENTS_TIMEOUT_MS = 8_000;
-/**
- * Each node starts its client IDs at a random value below this one, so that an ID sent to another node through a load
- * balancer is unlikely to match a client there. After a billion connections, IDs still fit in a signed 32-bit integer.
- */
-const FIRST_CLIENT_ID_END = 1_000_000_000;
+
+function clientIdsOf(node: RunningNode): ClientIds {
+  const { config, identity, links, replica, fileSystem, logger } = node;
+  return new ClientIds({
+    shardId: config.shardId,
+    nodeId: identity.id,
+    founders: links.genesis.members.map(({ id }) => id),
+    start: node.incarnation / INCARNATIONS_PER_START,
+    addedBy: () => replica.members.table.get(identity.id)?.since ?? 0,
+    reserveStart: (start) => {
+      try {
+        reserveStart(fileSystem, config.dataDir, start);
+      } catch (error) {
+        logger.warn(
+          { err: error },
+          "cannot update identity.json, so client IDs may repeat after a restart; check the disk",
+        );
+      }
+    },
+  });
+}
 
 export interface ServedNode {
   readonly addresses: NodeAddresses;
@@ -219,6 +236,7 @@ export async function serveNode(
   const documents = startDocumentIndexes(node, keyEvents);
   replica.readRunner.searchWith(elements, documents);
   const credentials = certificates.clients;
+  const clientIds = clientIdsOf(node);
   const server: RespServer = new RespServer({
     config,
     checkup: createCheckup(node, () => ({
@@ -245,7 +263,7 @@ export async function serveNode(
     messages: replica.messages,
     sentinelPortOf: (id, isTls) =>
       links.network.sentinelPortsOf(id)?.[isTls ? "tls" : "plain"] ?? null,
-    firstClientId: randomInt(1, FIRST_CLIENT_ID_END),
+    nextClientId: () => clientIds.next(),
     ...(credentials === null ? {} : { tls: { credentials, logins: access.access.certificates } }),
   });
   running.signals.roundDone = () => server.flush();

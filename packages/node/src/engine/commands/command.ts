@@ -197,7 +197,7 @@ export interface CommandFacts {
    * delays it.
    */
   readonly mayReplicate?: true;
-  /** The reply depends on the node. Scripts must be deterministic, so they cannot call the command. */
+  /** The reply depends on the nodes' records of key accesses (OBJECT IDLETIME and FREQ). Scripts must be deterministic, so they cannot call the command. */
   readonly isNodeSpecific?: true;
   /**
    * A call is not audited although the command is in @admin or @dangerous. It has more detailed audit events of its own, continues

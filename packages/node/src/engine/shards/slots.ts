@@ -102,3 +102,6 @@ export function isSlotRanges(value: unknown): value is SlotRanges {
     })
   );
 }
+
+/** A client's ID divided by this is the ID of its shard. */
+export const CLIENT_IDS_PER_SHARD: number = 2 ** 45;

@@ -1,6 +1,14 @@
 /** One client as CLIENT LIST and CLIENT INFO print it. */
 import type { ClientView } from "./client-view.ts";
 
+export type ClientType = "normal" | "master" | "replica" | "pubsub";
+
+/** No client is a master, because nodes use their own peer links. */
+export function clientTypeOf({ subscriptions, isReplica }: ClientView): ClientType {
+  if (isReplica) return "replica";
+  return subscriptions === null ? "normal" : "pubsub";
+}
+
 /** Returns a byte string without a line ending. */
 export function clientLine(client: ClientView, nowMs: number): string {
   const output = client.outputBufferBytes();

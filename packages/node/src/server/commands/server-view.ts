@@ -7,6 +7,7 @@ import type { ReplicaView } from "../../cluster/replica/replica-view.ts";
 import type { Consistency } from "../../engine/commands/arguments/consistency-levels.ts";
 import type { ClientView } from "../../security/client/client-view.ts";
 import type { OtherNodes } from "../pubsub/other-nodes.ts";
+import type { RemoteClients } from "../pubsub/remote-clients.ts";
 import type { PubSub } from "../pubsub/pubsub.ts";
 import type { ShardsView } from "../../cluster/shards/shards-view.ts";
 import type { SettingsView } from "../../config/settings-view.ts";
@@ -50,6 +51,7 @@ export interface ServerView {
   readonly watch: CommandWatch;
   readonly pause: Pick<ClientPause<object>, "begin" | "end">;
   readonly otherNodes: OtherNodes;
+  readonly remoteClients: RemoteClients;
   readonly process: ProcessFacts;
   /** The highest sample of `used_memory`. */
   readonly peakMemoryBytes: number;
@@ -76,6 +78,8 @@ export interface ServerView {
   readonly defaultReadBoundMs: number;
   clients(): Iterable<ClientView>;
   clientById(id: number): ClientView | undefined;
+  /** Whether the client's user may run this command now. */
+  allows(client: ClientView, command: string): boolean;
   readonly clientCount: number;
   /** The number of clients beyond `maxclients`, in the slots reserved for administrators. */
   readonly reservedClientCount: number;

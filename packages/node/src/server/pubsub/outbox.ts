@@ -44,7 +44,7 @@ export interface OtherShardsPorts extends Pick<OutboxPorts, "after" | "unconfirm
   /** See GapWatch.arrived. */
   arrived(batch: Buffer): number;
   /** See NodeRequests.answer. */
-  answer(request: Buffer): Buffer | null;
+  answer(request: Buffer, reply: (bytes: Buffer) => void): boolean;
 }
 
 /**
@@ -76,9 +76,9 @@ export class OtherShards implements PeerGroup {
     this.questions = new PeerQuestions(post, ports.nowMs);
     this.outbox = new Outbox({ ...ports, post, questions: this.questions });
     shards.calls.serve(REQUEST_KIND, (body, reply) => {
-      const answer = body instanceof Uint8Array ? ports.answer(asBuffer(body)) : null;
-      if (answer === null) reply({ ok: false, errorText: "ERR malformed request", isSent: true });
-      else reply({ ok: true, body: answer });
+      const send = (bytes: Buffer): void => reply({ ok: true, body: bytes });
+      if (!(body instanceof Uint8Array && ports.answer(asBuffer(body), send)))
+        reply({ ok: false, errorText: "ERR malformed request", isSent: true });
     });
     const receive: CallHandler = (body, reply) => {
       if (!(body instanceof Uint8Array)) {

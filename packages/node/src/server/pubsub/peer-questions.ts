@@ -74,13 +74,15 @@ export interface NodeRequest {
   readonly name: string;
   readonly body: unknown;
   readonly to: readonly Peer[];
+  /** See Question. */
+  readonly timeoutMs?: number;
   /** `body` is undefined if the node does not know the request. */
   answered(peer: Peer, body: unknown): void;
   /** Gets the nodes that have not replied in time. It may be called synchronously. */
   over(silent: readonly Peer[]): void;
 }
 
-type Handler = (body: unknown, isOfOwnShard: boolean) => unknown;
+type Handler = (body: unknown, reply: (body: unknown) => void, isOfOwnShard: boolean) => void;
 
 /**
  * Requests to all other nodes of the cluster, in this shard and the others. A request is `2 | 255 | [name, body]` and its reply is a body,
@@ -101,7 +103,12 @@ export class NodeRequests {
   }
 
   /** The handler must validate the body. */
-  serve(name: string, handler: Handler): void {
+  serve(name: string, handler: (body: unknown, isOfOwnShard: boolean) => unknown): void {
+    this.serveLater(name, (body, reply, isOfOwnShard) => reply(handler(body, isOfOwnShard)));
+  }
+
+  /** Like `serve`, for a handler that may have to wait. It replies once. */
+  serveLater(name: string, handler: Handler): void {
     this.#handlers.set(name, handler);
   }
 
@@ -113,6 +120,7 @@ export class NodeRequests {
       questions.ask({
         kind: "subscriptionsAsk",
         bytes,
+        timeoutMs: request.timeoutMs,
         isFor: (name) => silent.has(name),
         answered: (reply, name) => {
           request.answered(silent.get(name)!, parsed(reply));
@@ -125,13 +133,15 @@ export class NodeRequests {
     }
   }
 
-  /** Returns null if these bytes are no such request. */
-  answer(bytes: Buffer, isOfOwnShard: boolean): Buffer | null {
-    if (!HEAD.equals(bytes.subarray(0, HEAD.length))) return null;
+  /** Returns false, without a reply, if these bytes are no such request. */
+  answer(bytes: Buffer, isOfOwnShard: boolean, reply: (bytes: Buffer) => void): boolean {
+    if (!HEAD.equals(bytes.subarray(0, HEAD.length))) return false;
     const request = parsed(bytes.subarray(HEAD.length));
     const handler = Array.isArray(request) ? this.#handlers.get(request[0] as string) : undefined;
-    if (handler === undefined) return Buffer.alloc(0);
-    return Buffer.from(JSON.stringify(handler((request as unknown[])[1], isOfOwnShard) ?? null));
+    const encode = (body: unknown): void => reply(Buffer.from(JSON.stringify(body ?? null)));
+    if (handler === undefined) reply(Buffer.alloc(0));
+    else handler((request as unknown[])[1], encode, isOfOwnShard);
+    return true;
   }
 }
 
@@ -241,6 +251,8 @@ function readNames(bytes: Buffer, from: number): readonly string[] {
 export interface Question {
   readonly kind: "messages" | "subscriptionsAsk";
   readonly bytes: Uint8Array;
+  /** Replaces the default timeout. The question then also waits for peers that have missed an earlier deadline. */
+  readonly timeoutMs?: number | undefined;
   /** Selects the peers to ask. Defaults to all. */
   isFor?(peer: NodeId): boolean;
   /** Called at most once per peer, with its reply. */
@@ -269,16 +281,17 @@ export class PeerQuestions {
   }
 
   ask(question: Question): void {
-    const { kind, bytes } = question;
+    const { kind, bytes, timeoutMs } = question;
     const requestId = ++this.#lastId;
     const waitsFor = new Set<NodeId>();
     for (const peer of this.#post.peers()) {
       if (question.isFor?.(peer) === false) continue;
       const isSent = this.#post.send(peer, { kind, requestId, bytes });
-      if (isSent && !this.#mute.has(peer)) waitsFor.add(peer);
+      if (isSent && (timeoutMs !== undefined || !this.#mute.has(peer))) waitsFor.add(peer);
     }
     this.#post.flush();
-    const endsAtMs = this.#nowMs() + PEER_REPLY_MS_MAX + bytes.length / PEER_REPLY_BYTES_PER_MS;
+    const endsAtMs =
+      this.#nowMs() + (timeoutMs ?? PEER_REPLY_MS_MAX) + bytes.length / PEER_REPLY_BYTES_PER_MS;
     if (waitsFor.size === 0) question.over();
     else this.#open.set(requestId, { question, waitsFor, endsAtMs });
   }

@@ -187,7 +187,8 @@ export class PubSub implements MessageReceiver, MessageListener {
       origin: () => this.#gaps.origin(),
       arrived: (batch: Buffer, from?: NodeId): number =>
         this.#gaps.arrived(batch, from !== undefined),
-      answer: (request: Buffer) => this.requests.answer(request, false),
+      answer: (request: Buffer, reply: (bytes: Buffer) => void) =>
+        this.requests.answer(request, false, reply),
     };
     this.outbox = new Outbox({ ...shared, questions: this.#questions });
     this.due = new DueBatches({
@@ -456,11 +457,10 @@ export class PubSub implements MessageReceiver, MessageListener {
   #notify(from: NodeId, { requestId, bytes }: MessageWord): void {
     const { post } = this.#ports;
     const question = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-    post.send(from, {
-      kind: "subscriptionsTell",
-      requestId,
-      bytes: this.requests.answer(question, true) ?? this.everywhere.answer(question),
-    });
-    post.flush();
+    const reply = (answer: Buffer): void => {
+      post.send(from, { kind: "subscriptionsTell", requestId, bytes: answer });
+      post.flush();
+    };
+    if (!this.requests.answer(question, true, reply)) reply(this.everywhere.answer(question));
   }
 }

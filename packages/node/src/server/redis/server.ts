@@ -7,6 +7,7 @@ import { AdmissionControl } from "./client/admission-control.ts";
 import { Acceptor, type AcceptorOptions } from "./listeners/acceptor.ts";
 import type { ClientView } from "../../security/client/client-view.ts";
 import { usedMemoryBytes } from "../commands/server/memory/memory-figures.ts";
+import { serveKeyUsage } from "./dispatch/key-usage.ts";
 import type { ListenAddress } from "./listeners/listeners.ts";
 
 /** The interval for checking idle and closing clients, and for sampling rates. */
@@ -21,6 +22,7 @@ export class RespServer extends ConnectionHost {
   constructor(options: HostOptions & AcceptorOptions) {
     super(options);
     this.acceptor = new Acceptor(this, this.connected.byId, options);
+    serveKeyUsage(this);
   }
 
   /** Starts listening and returns the addresses of the plaintext port. Throws a ServerError if a listener cannot open. */
@@ -36,6 +38,7 @@ export class RespServer extends ConnectionHost {
   async stop(limits: PartingLimits = this.limits): Promise<void> {
     this.acceptor.listeners.close();
     this.#endHousekeeping();
+    this.tracking.redirects.stop();
     await this.connected.end(limits);
   }
 
@@ -70,6 +73,7 @@ export class RespServer extends ConnectionHost {
     this.sentinel.runMaintenance(HOUSEKEEPING_INTERVAL_MS);
     this.pubsub.runMaintenance();
     this.otherNodes.runMaintenance();
+    this.tracking.runMaintenance();
     this.acceptor.tls?.runMaintenance();
   }
 
@@ -91,6 +95,7 @@ export class RespServer extends ConnectionHost {
   }
 
   protected closeSockets(): void {
+    this.tracking.redirects.abandon();
     for (const client of this.connected.present()) if (!client.isOverHttp) client.close(false);
   }
 }

@@ -17,18 +17,26 @@ import { OldestEntries } from "../../platform/os/oldest-entries.ts";
 import { encodeReply } from "../../engine/resp/encoded-reply.ts";
 import type { Reply } from "../../engine/resp/reply.ts";
 import type { KeyChangeListener } from "../../engine/state-machine/key-changes.ts";
+import {
+  RedirectLeases,
+  Redirects,
+  type InvalidatedKeys,
+  type LeasePorts,
+  type Redirect,
+  type RedirectPorts,
+} from "./redirects.ts";
 
 /** RESP2 clients receive invalidations on this channel, on the connection that they redirect to. */
 const CHANNEL = "__redis__:invalidate";
 
 /** An invalidation message for some keys, or for all (null). It is encoded once for all its receivers. */
 export class Invalidation {
-  readonly #keys: readonly string[] | null;
+  readonly keys: InvalidatedKeys;
   #push: Buffer | null = null;
   #message: Buffer | null = null;
 
-  constructor(keys: readonly string[] | null) {
-    this.#keys = keys;
+  constructor(keys: InvalidatedKeys) {
+    this.keys = keys;
   }
 
   /** For RESP3. */
@@ -51,9 +59,9 @@ export class Invalidation {
   }
 
   #writeKeys(reply: Reply): void {
-    if (this.#keys === null) return reply.nullBulk();
-    reply.array(this.#keys.length);
-    for (const key of this.#keys) reply.bulk(Buffer.from(key, "latin1"));
+    if (this.keys === null) return reply.nullBulk();
+    reply.array(this.keys.length);
+    for (const key of this.keys) reply.bulk(Buffer.from(key, "latin1"));
   }
 }
 
@@ -150,7 +158,7 @@ export const EARLY_MESSAGES_MAX = 256;
 
 const ALL_KEYS = new Invalidation(null);
 
-export interface TrackingPorts {
+export interface TrackingPorts extends RedirectPorts, Pick<LeasePorts, "interrupted"> {
   /** False while this node is starting or partitioned, when its ACL state may be stale. */
   knowsUsers(): boolean;
   clientById(id: number): ClientView | undefined;
@@ -173,13 +181,39 @@ export class Tracking {
    */
   readonly #overdue = new NameMap<number>();
   #earlyMessages = 0;
+  readonly redirects: Redirects;
+  readonly leases: RedirectLeases;
+  /** The clients whose target is a connection of another node. */
+  readonly #redirected = new Map<ClientView, Redirect>();
 
   constructor(ports: TrackingPorts) {
     this.#ports = ports;
+    this.redirects = new Redirects(ports);
+    this.leases = new RedirectLeases({
+      ...ports,
+      deliver: (target, keys) =>
+        deliver(target, ports.knowsUsers() ? new Invalidation(keys) : ALL_KEYS, true),
+    });
   }
 
-  /** Starts tracking, or changes the mode and adds prefixes. */
-  begin(client: ClientView, mode: TrackingMode, prefixes: readonly string[]): void {
+  /** Call every 250 ms. */
+  runMaintenance(): void {
+    this.redirects.tick();
+    this.leases.tick();
+  }
+
+  /** Starts tracking, or changes the mode and adds prefixes. `redirect` leads to a target on another node. */
+  begin(
+    client: ClientView,
+    mode: TrackingMode,
+    prefixes: readonly string[],
+    redirect?: Redirect,
+  ): void {
+    this.#endRedirect(client);
+    if (redirect !== undefined) {
+      redirect.onLost = () => reportBrokenRedirect(client);
+      this.#redirected.set(client, redirect);
+    }
     const before = client.tracking?.prefixes ?? [];
     const added = mode.isBroadcast && prefixes.length === 0 ? [""] : prefixes;
     for (const prefix of added) this.prefixes.add(client, prefix);
@@ -200,6 +234,7 @@ export class Tracking {
 
   end(client: ClientView): void {
     if (client.tracking === null) return;
+    this.#endRedirect(client);
     this.prefixes.remove(client, client.tracking.prefixes);
     client.tracking = null;
     this.clients.delete(client);
@@ -207,6 +242,13 @@ export class Tracking {
     this.keys.clear();
     this.#overdue.clear();
     this.#ports.listens(false);
+  }
+
+  #endRedirect(client: ClientView): void {
+    const redirect = this.#redirected.get(client);
+    if (redirect === undefined) return;
+    this.#redirected.delete(client);
+    this.redirects.end(redirect);
   }
 
   /** Records the keys that a command has read, alone or in a transaction. They are also added to `read`. */
@@ -316,7 +358,7 @@ export class Tracking {
     }
   }
 
-  /** Returns undefined if the redirect target is gone. */
+  /** Returns undefined if the redirect target is gone or on another node. */
   #receiver(client: ClientView, { redirectsTo }: TrackingMode): ClientView | undefined {
     return redirectsTo === 0 ? client : this.#ports.clientById(redirectsTo);
   }
@@ -324,17 +366,24 @@ export class Tracking {
   #notify(client: ClientView, invalidation: Invalidation): void {
     const { tracking } = client;
     if (tracking === null) return;
-    const { redirectsTo } = tracking;
     const target = this.#receiver(client, tracking);
-    if (target === undefined) {
-      tracking.isRedirectBroken = true;
-      if (client.protocol === 3) client.push(redirectionBroken(redirectsTo), true);
-    } else if (target.protocol === 3) {
-      target.push(invalidation.push, true);
-    } else if (redirectsTo !== 0 && target.subscriptions !== null) {
-      target.push(invalidation.message, true);
-    }
+    if (target !== undefined) return deliver(target, invalidation, tracking.redirectsTo !== 0);
+    const redirect = this.#redirected.get(client);
+    if (redirect === undefined || !this.redirects.forward(redirect, invalidation.keys))
+      reportBrokenRedirect(client);
   }
+}
+
+function deliver(target: ClientView, invalidation: Invalidation, isRedirected: boolean): void {
+  if (target.protocol === 3) target.push(invalidation.push, true);
+  else if (isRedirected && target.subscriptions !== null) target.push(invalidation.message, true);
+}
+
+function reportBrokenRedirect(client: ClientView): void {
+  const { tracking } = client;
+  if (tracking === null) return;
+  tracking.isRedirectBroken = true;
+  if (client.protocol === 3) client.push(redirectionBroken(tracking.redirectsTo), true);
 }
 
 /** Whether the client's current reads are tracked. */

@@ -4,7 +4,12 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { NodeFileSystem } from "@ferrite/storage";
 import { StartError } from "../../../src/app/startup/errors.ts";
-import { loadIdentity, renewIdentity } from "../../../src/app/startup/identity/identity.ts";
+import {
+  INCARNATIONS_PER_START,
+  loadIdentity,
+  renewIdentity,
+  reserveStart,
+} from "../../../src/app/startup/identity/identity.ts";
 import type { LoadedIdentity } from "../../../src/app/startup/identity/identity.ts";
 
 let directory: string;
@@ -42,6 +47,12 @@ const SEGMENT = "log/00000000000000000001.log";
 const SNAPSHOT = "snapshots/snapshot-00000000000000000007-00000000000000000001";
 
 describe("identity.json", () => {
+  it("gives the next start a higher number than one that was reserved for client IDs", () => {
+    const { identity } = load();
+    reserveStart(new NodeFileSystem(), directory, 5);
+    expect(load()).toMatchObject({ identity, incarnation: 6 * INCARNATIONS_PER_START });
+  });
+
   it("O05: is created at the first start, and its run counter (incarnation) rises with every start", () => {
     const first = load();
     expect(first.isNew).toBe(true);

@@ -51,7 +51,7 @@ type StoredIdentity = z.infer<typeof identitySchema>;
  * writes in flight (cluster/replica/writes/proposals.ts). That allows a hundred a second for four months, and eight
  * million starts below 2^53. If two processes shared an incarnation, new writes would be dropped as duplicates.
  */
-const INCARNATIONS_PER_START = 2 ** 30;
+export const INCARNATIONS_PER_START: number = 2 ** 30;
 
 /** Other files refer only to recent IDs. */
 const FORMER_IDS_MAX = 64;
@@ -129,6 +129,13 @@ export function loadIdentity(
   const raised = { ...stored, incarnation: stored.incarnation + 1, hasLog };
   writeJsonFile(fileSystem, path, raised, 2);
   return loaded(fileSystem, path, raised, isNew);
+}
+
+/** Makes the next start take a higher number than `start`, which the running process uses for client IDs. */
+export function reserveStart(fileSystem: FileSystem, dataDirectory: string, start: number): void {
+  const path = pathIn(dataDirectory);
+  const stored = readJsonFile(fileSystem, path, identitySchema);
+  writeJsonFile(fileSystem, path, { ...stored, incarnation: start }, 2);
 }
 
 /**

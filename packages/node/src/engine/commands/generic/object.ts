@@ -32,11 +32,13 @@ const objectEncoding: ReadCommand = read("object|encoding", INSPECTION, {
 const AFTER_A_CHANGE: string =
   "Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.";
 
+const OF_ALL_NODES =
+  "returns the value of the reachable node that has used the key most recently or most often, or in a transaction that of this node; " +
+  "scripts cannot call it";
+
 const objectIdletime: ReadCommand = read("object|idletime", INSPECTION, {
   summary: "Returns the number of seconds since a key was last accessed",
-  differs:
-    "each node counts only the accesses that it has seen, so the command is not allowed in " +
-    "scripts",
+  differs: OF_ALL_NODES,
   since: "2.2.3",
   isNodeSpecific: true,
   cost: basicCost,
@@ -55,9 +57,7 @@ const objectIdletime: ReadCommand = read("object|idletime", INSPECTION, {
 
 const objectFreq: ReadCommand = read("object|freq", INSPECTION, {
   summary: "Returns the logarithmic access frequency counter of a key",
-  differs:
-    "each node counts only the accesses that it has seen, so the command is not allowed in " +
-    "scripts",
+  differs: OF_ALL_NODES,
   since: "4.0.0",
   isNodeSpecific: true,
   cost: basicCost,

@@ -1,12 +1,15 @@
 /** The CLIENT subcommands that name and describe connections. */
 import { LEVEL_0_2 } from "../../../engine/feature-level.ts";
 import { parseInteger } from "../../../engine/commands/arguments/integer.ts";
-import { edge, type EdgeContext } from "../edge-command.ts";
+import { edge, type LaterContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { quotedArgument, syntaxErrorText } from "../../../engine/commands/registry/refusal.ts";
-import type { ClientView } from "../../../security/client/client-view.ts";
-import { clientLine } from "../../../security/client/client-line.ts";
-import { clientTypeOf, readClientType, unknownClientType } from "./client-kill.ts";
+import type { Argv } from "../../../engine/resp/argv.ts";
+import type { Reply } from "../../../engine/resp/reply.ts";
+import { clientLine, clientTypeOf } from "../../../security/client/client-line.ts";
+import type { ClientFilter } from "../../pubsub/remote-clients.ts";
+import { answerLater } from "../replies.ts";
+import { readClientType, unknownClientType } from "./client-kill.ts";
 
 export const clientId: EdgeCommand = edge("client|id", "connection", {
   summary: "Returns the ID of the connection",
@@ -84,7 +87,10 @@ export const clientInfo: EdgeCommand = edge("client|info", "connection", {
 });
 
 export const clientList: EdgeCommand = edge("client|list", "connection", {
-  summary: "Returns information about all connections",
+  answersLater: false,
+  summary: "Returns information about the connections of all nodes",
+  differs:
+    "omits the connections of unreachable nodes, and in a transaction those of all other nodes",
   complexity: "O(N) where N is the number of connections",
   since: "2.4.0",
   flags: ["admin", "noscript", "loading", "stale"],
@@ -103,33 +109,48 @@ export const clientList: EdgeCommand = edge("client|list", "connection", {
     ["8.0.0", "Added the `io-thread` field."],
   ],
   tips: ["nondeterministic_output"],
-  run(context) {
-    const chosen = chooseClients(context);
-    if (typeof chosen === "string") return context.reply.error(chosen);
-    const nowMs = context.server.nowMs();
-    let text = "";
-    for (const client of chosen) text += `${clientLine(client, nowMs)}\n`;
-    context.reply.verbatim("txt", Buffer.from(text, "latin1"));
-  },
+  run: runList,
 });
 
-/** Returns the matching clients, or an error text. */
-function chooseClients({ argv, server }: EdgeContext): Iterable<ClientView> | string {
-  if (argv.count === 2) return server.clients();
+function runList(context: LaterContext): void {
+  const { argv, server } = context;
+  const filter = readListFilter(argv);
+  if (typeof filter === "string") return context.reply.error(filter);
+  const { type, ids } = filter;
+  const nowMs = server.nowMs();
+  const own = new Map<number, string>();
+  for (const client of ids?.flatMap((id) => server.clientById(id) ?? []) ?? server.clients()) {
+    if (type === undefined || clientTypeOf(client) === type)
+      own.set(client.id, clientLine(client, nowMs));
+  }
+  const write = (reply: Reply, remote: ReadonlyMap<number, string>): void => {
+    const lines = ids?.flatMap((id) => own.get(id) ?? remote.get(id) ?? []) ?? [
+      ...remote.values(),
+      ...own.values(),
+    ];
+    reply.verbatim("txt", Buffer.from(lines.map((line) => `${line}\n`).join(""), "latin1"));
+  };
+  const isComplete = server.remoteClients.nodes().length === 0 || ids?.every((id) => own.has(id));
+  if (context.answersNow || isComplete === true) return write(context.reply, new Map());
+  const answer = answerLater(context);
+  return server.remoteClients.list(filter, (remote) => answer((reply) => write(reply, remote)));
+}
+
+/** Returns an error text for invalid arguments. */
+function readListFilter(argv: Argv): ClientFilter | string {
+  if (argv.count === 2) return {};
   if (argv.count === 4 && argv.isWord(2, "TYPE")) {
     const type = readClientType(argv, 3);
-    if (type === null) return unknownClientType(argv, 3);
-    return [...server.clients()].filter((client) => clientTypeOf(client) === type);
+    return type === null ? unknownClientType(argv, 3) : { type };
   }
   if (argv.count > 3 && argv.isWord(2, "ID")) {
-    const found: ClientView[] = [];
+    const ids: number[] = [];
     for (let index = 3; index < argv.count; index++) {
       const id = parseInteger(argv.buffer, argv.starts[index], argv.ends[index]);
       if (id === null) return "ERR Invalid client ID";
-      const client = server.clientById(Number(id));
-      if (client !== undefined) found.push(client);
+      ids.push(Number(id));
     }
-    return found;
+    return { ids };
   }
   return syntaxErrorText(argv, "CLIENT LIST");
 }

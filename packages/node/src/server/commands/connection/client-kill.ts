@@ -1,6 +1,7 @@
 import { edge, type EdgeContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import type { ClientView } from "../../../security/client/client-view.ts";
+import { clientTypeOf, type ClientType } from "../../../security/client/client-line.ts";
 import type { KillFilter } from "../../pubsub/other-nodes.ts";
 import type { ServerView } from "../server-view.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
@@ -8,8 +9,6 @@ import { SYNTAX_ERROR } from "../../../engine/commands/error-texts.ts";
 import { parseInteger } from "../../../engine/commands/arguments/integer.ts";
 import { quotedArgument, syntaxErrorText } from "../../../engine/commands/registry/refusal.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
-
-export type ClientType = "normal" | "master" | "replica" | "pubsub";
 
 const TYPES: readonly (readonly [string, ClientType])[] = [
   ["NORMAL", "normal"],
@@ -26,12 +25,6 @@ export function readClientType(argv: Argv, index: number): ClientType | null {
 
 export function unknownClientType(argv: Argv, index: number): string {
   return `ERR Unknown client type '${quotedArgument(argv, index)}'`;
-}
-
-/** No client is a master, because nodes use their own peer links. */
-export function clientTypeOf({ subscriptions, isReplica }: ClientView): ClientType {
-  if (isReplica) return "replica";
-  return subscriptions === null ? "normal" : "pubsub";
 }
 
 /** CLIENT KILL ip:port, and CLIENT KILL with filters. */
@@ -113,7 +106,7 @@ function readFilter(context: EdgeContext, index: number, filter: OwnFilter): str
 }
 
 /**
- * IDs and addresses are unique only on one node, so a match here ends the search. A transaction cannot wait for the other nodes, and
+ * An ID or an address names one connection, so a match here ends the search. A transaction cannot wait for the other nodes, and
  * counts only the connections of this one.
  */
 function killEverywhere(

@@ -1,7 +1,7 @@
 /** The CLIENT subcommands of client-side caching. */
 import type { Argv } from "../../../engine/resp/argv.ts";
 import { parseInt64 } from "../../../engine/commands/arguments/integer.ts";
-import { edge, type EdgeContext } from "../edge-command.ts";
+import { edge, type EdgeContext, type LaterContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../../../engine/commands/error-texts.ts";
 import { NameSet } from "../../../engine/commands/registry/name-map.ts";
@@ -10,13 +10,14 @@ import type {
   TrackingMode,
   ClientView,
 } from "../../../security/client/client-view.ts";
-import { bytesOf, replyValue, setOf } from "../replies.ts";
+import { answerLater, bytesOf, okOrError, replyValue, setOf } from "../replies.ts";
 
 export const clientTracking: EdgeCommand = edge("client|tracking", "connection", {
+  answersLater: false,
   summary: "Controls invalidation messages for client-side caching",
   differs:
     "rejects all overlapping prefixes; Redis registers some of them despite returning an " +
-    "error",
+    "error. In a transaction, `REDIRECT` finds only the connections of this node",
   complexity: "O(1), and O(N) in the prefixes",
   since: "6.0.0",
   flags: ["noscript", "loading", "stale"],
@@ -25,48 +26,84 @@ export const clientTracking: EdgeCommand = edge("client|tracking", "connection",
     "[OPTOUT] [NOLOOP]",
   run(context) {
     const { argv, reply, client, server } = context;
-    const asked = readOptions(context);
-    if (typeof asked === "string") return reply.error(asked);
-    if (argv.isWord(2, "ON")) {
-      const problem = problemOf(asked, client);
-      if (problem !== null) return reply.error(problem);
-      server.tracking.begin(client, asked.mode, asked.prefixes);
-    } else if (argv.isWord(2, "OFF")) {
-      server.tracking.end(client);
-    } else {
-      return reply.error(SYNTAX_ERROR);
-    }
-    reply.ok();
+    const asked = readOptions(argv);
+    const { targetId } = asked;
+    const isOn = argv.isWord(2, "ON");
+    const problem =
+      asked.problem ??
+      (isOn ? problemOf(asked, client) : argv.isWord(2, "OFF") ? null : SYNTAX_ERROR);
+    const change = { ...asked, isOn, problem };
+    if (targetId === null || server.clientById(targetId) !== undefined)
+      return okOrError(changeTracking(context, change))(reply);
+    if (context.answersNow || server.remoteClients.nodes().length === 0)
+      return reply.error(NO_TARGET);
+    return redirectElsewhere(context, change);
   },
 });
+
+const NO_TARGET = "ERR The client ID you want redirect to does not exist";
+const NO_LONGER_ALLOWED = "NOPERM your user may no longer run the 'client|tracking' command";
 
 interface Asked {
   readonly mode: TrackingMode;
   readonly prefixes: readonly string[];
+  /** The ID after REDIRECT. As in Redis, an unknown one is reported before any `problem`. */
+  readonly targetId: number | null;
+  readonly problem: string | null;
 }
 
-/** Parses the options after ON or OFF, or returns an error text. */
-function readOptions({ argv, server }: EdgeContext): Asked | string {
+interface Change extends Asked {
+  readonly isOn: boolean;
+}
+
+/** Returns an error text or null. */
+function changeTracking({ client, server }: EdgeContext, change: Change): string | null {
+  if (change.problem !== null) return change.problem;
+  if (change.isOn) server.tracking.begin(client, change.mode, change.prefixes);
+  else server.tracking.end(client);
+  return null;
+}
+
+/** Replies only once the target's node knows of the redirect, so that it notices if this node fails. */
+function redirectElsewhere(context: LaterContext, change: Change): void {
+  const { client, server } = context;
+  const { redirectsTo } = change.mode;
+  const answer = answerLater(context);
+  server.remoteClients.locate(redirectsTo, (node) => {
+    if (node === null || client.isClosing) return answer(okOrError(NO_TARGET));
+    if (change.problem !== null || !change.isOn)
+      return answer(okOrError(changeTracking(context, change)));
+    return server.tracking.redirects.open(node, redirectsTo, (redirect) => {
+      if (redirect === null) return answer(okOrError(NO_TARGET));
+      // The users may have changed meanwhile, and nothing would check a broadcast client again.
+      const isAllowed = !client.isClosing && server.allows(client, "client|tracking");
+      if (isAllowed) server.tracking.begin(client, change.mode, change.prefixes, redirect);
+      else server.tracking.redirects.end(redirect);
+      return answer(okOrError(isAllowed ? null : NO_LONGER_ALLOWED));
+    });
+  });
+}
+
+/** Parses the options after ON or OFF, up to the first invalid one. */
+function readOptions(argv: Argv): Asked {
   const flags = new Set<string>();
   const prefixes: string[] = [];
-  let redirectsTo = 0;
-  for (let index = 3; index < argv.count; index++) {
+  let targetId: number | null = null;
+  let problem: string | null = null;
+  for (let index = 3; index < argv.count && problem === null; index++) {
     const hasValue = index + 1 < argv.count;
     if (hasValue && argv.isWord(index, "REDIRECT")) {
-      if (redirectsTo !== 0) return "ERR A client can only redirect to a single other client";
       index++;
       const id = parseInt64(argv.buffer, argv.starts[index], argv.ends[index]);
-      if (id === null) return NOT_AN_INTEGER;
-      redirectsTo = Number(id);
-      if (server.clientById(redirectsTo) === undefined) {
-        return "ERR The client ID you want redirect to does not exist";
-      }
+      if (targetId !== null) problem = "ERR A client can only redirect to a single other client";
+      else if (id === null) problem = NOT_AN_INTEGER;
+      else targetId = Number(id);
     } else if (hasValue && argv.isWord(index, "PREFIX")) {
       prefixes.push(argv.latin1(++index));
     } else {
       const flag = flagAt(argv, index);
-      if (flag === undefined) return SYNTAX_ERROR;
-      flags.add(flag);
+      if (flag === undefined) problem = SYNTAX_ERROR;
+      else flags.add(flag);
     }
   }
   const mode = {
@@ -74,9 +111,9 @@ function readOptions({ argv, server }: EdgeContext): Asked | string {
     isOptIn: flags.has("OPTIN"),
     isOptOut: flags.has("OPTOUT"),
     isNoLoop: flags.has("NOLOOP"),
-    redirectsTo,
+    redirectsTo: targetId ?? 0,
   };
-  return { mode, prefixes };
+  return { mode, prefixes, targetId, problem };
 }
 
 function flagAt(argv: Argv, index: number): string | undefined {

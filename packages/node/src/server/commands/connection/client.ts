@@ -16,6 +16,7 @@ import {
   clientSetinfo,
   clientSetname,
 } from "./client-identity.ts";
+import { answerLater } from "../replies.ts";
 import { clientKill } from "./client-kill.ts";
 import { helpCommand } from "../../../engine/commands/registry/help.ts";
 import { edge, type EdgeContext, type LaterContext } from "../edge-command.ts";
@@ -118,7 +119,8 @@ export const clientUnpause: EdgeCommand = edge("client|unpause", "connection", {
 
 export const clientUnblock: EdgeCommand = edge("client|unblock", "connection", {
   answersLater: false,
-  summary: "Unblocks a client that is waiting in a blocking command",
+  summary: "Unblocks a client of any node that is waiting in a blocking command",
+  differs: "in a transaction, the reply is 0 for a client of another node",
   since: "5.0.0",
   flags: ["admin", "noscript", "loading", "stale"],
   syntax: "client-id:integer [unblock-type: TIMEOUT | ERROR]",
@@ -134,8 +136,8 @@ function runUnblock(context: LaterContext): void {
   const id = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
   if (id === null) return reply.error(NOT_AN_INTEGER);
   const client = server.clientById(Number(id));
-  if (client === undefined) return reply.integer(0);
   const how = isError ? "error" : "timeout";
+  if (client === undefined) return unblockElsewhere(context, Number(id), how);
   if (context.answersNow) {
     reply.integer(client.isBlocked ? 1 : 0);
     return client.unblock(how, () => undefined);
@@ -154,6 +156,23 @@ function runUnblock(context: LaterContext): void {
       state.isGone = true;
     });
   }
+}
+
+const UNBLOCK_UNCONFIRMED =
+  "UNKNOWNOUTCOME the client's node did not reply in time, so the client may have been unblocked";
+
+function unblockElsewhere(context: LaterContext, id: number, how: "timeout" | "error"): void {
+  const { remoteClients } = context.server;
+  if (context.answersNow || remoteClients.nodes().length === 0) {
+    context.reply.integer(0);
+    return remoteClients.unblock(id, how, () => undefined);
+  }
+  const answer = answerLater(context);
+  return remoteClients.unblock(id, how, (hasEnded) =>
+    answer((reply) =>
+      hasEnded === null ? reply.error(UNBLOCK_UNCONFIRMED) : reply.integer(hasEnded ? 1 : 0),
+    ),
+  );
 }
 
 /** CLIENT HELP: the text of Redis, without unsupported subcommands. */

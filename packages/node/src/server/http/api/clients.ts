@@ -21,7 +21,7 @@ export const clientsRoute: HttpRoute = route({
   method: "GET",
   path: "/clients",
   summary: "List the clients connected to this node",
-  description: "Equivalent to CLIENT LIST, with the newest client first.",
+  description: "This node's part of CLIENT LIST, with the newest client first.",
   scopes: ["admin"],
   command: "client|list",
   query: z.strictObject({

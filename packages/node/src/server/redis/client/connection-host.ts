@@ -25,6 +25,7 @@ import type { WritePath } from "../../../cluster/replica/write-path.ts";
 import { ChunkPool } from "../../../engine/resp/chunk-pool.ts";
 import { DEFAULT_LIMITS, type DecoderLimits } from "../../../engine/resp/decoder.ts";
 import { OtherNodes, type KillFilter } from "../../pubsub/other-nodes.ts";
+import { RemoteClients } from "../../pubsub/remote-clients.ts";
 import type { AdmissionControl } from "./admission-control.ts";
 import type { Consistency } from "../../../engine/commands/arguments/consistency-levels.ts";
 import type { ClientView } from "../../../security/client/client-view.ts";
@@ -51,7 +52,7 @@ import type { Sha1 } from "../../../engine/commands/digest.ts";
 import { killMatching } from "../../commands/connection/client-kill.ts";
 import type { SentinelPortOf } from "../sentinel/commands.ts";
 import { AWAITS_RAISE } from "../../../engine/commands/error-texts.ts";
-import { FEATURE_LEVEL_MAX, RELEASED_LEVEL } from "../../../engine/feature-level.ts";
+import { FEATURE_LEVEL_MAX, LEVEL_0_5, RELEASED_LEVEL } from "../../../engine/feature-level.ts";
 import { ALL_SLOTS, withoutSlots } from "../../../engine/shards/slots.ts";
 import { PEER_FRAME_OVERHEAD_BYTES } from "../../../config/table/cluster-settings.ts";
 
@@ -133,8 +134,10 @@ export interface HostOptions extends Pick<
   readonly randomBytes?: (count: number) => Buffer;
 }
 
-/** The minimum interval between log lines about rejected MODULE LOAD calls. */
-const MODULE_LOG_INTERVAL_MS = 60_000;
+/** The minimum interval between equal log lines. */
+const LOG_INTERVAL_MS = 60_000;
+const REDIRECT_INTERRUPTED =
+  "closing the target of a CLIENT TRACKING redirect, so that its application clears its cache: the tracking client's node has stopped or is unreachable";
 
 export abstract class ConnectionHost implements ServerView {
   readonly runId: string;
@@ -172,6 +175,7 @@ export abstract class ConnectionHost implements ServerView {
   readonly keyEvents: KeyEvents;
   readonly pubsub: PubSub;
   readonly otherNodes: OtherNodes;
+  readonly remoteClients: RemoteClients;
   readonly lookups: LookupCounters = this.counters.lookups;
   readonly tracking: Tracking;
   /** The client whose write is being applied, or null if it is not a client of this node. */
@@ -191,7 +195,7 @@ export abstract class ConnectionHost implements ServerView {
   readonly sha1: Sha1 = sha1;
   readonly randomBytes: (count: number) => Buffer;
   #config: NodeConfig;
-  readonly #moduleLogLimiter = new LogLimiter(MODULE_LOG_INTERVAL_MS);
+  readonly #logLimiter = new LogLimiter(LOG_INTERVAL_MS);
   #hasLoggedTls = false;
   #lastMicroseconds = 0;
   peakMemoryBytes = 0;
@@ -244,9 +248,11 @@ export abstract class ConnectionHost implements ServerView {
     });
     const knowsUsers = (): boolean => this.guard.credentialsRefusal() === null;
     const { shards, replica, keyEvents } = this;
+    const classes = (): number =>
+      replica.settings.current.keyspaceEvents ?? this.#config.notifyKeyspaceEvents;
     const keyspaceEvents = new KeyspaceEvents({
       shards,
-      classes: () => replica.settings.current.keyspaceEvents ?? this.#config.notifyKeyspaceEvents,
+      classes,
       deliver: (event) => this.pubsub.deliverApplied(event),
       missed: () => this.pubsub.missedKeyspaceEvents(),
     });
@@ -270,7 +276,15 @@ export abstract class ConnectionHost implements ServerView {
       keysMax: () => this.#config.trackingKeysMax,
       writer: () => this.writer,
       listens: (hasAny) => keyEvents[hasAny ? "listen" : "leave"](this.tracking),
+      runId: () => this.runId,
+      send: (node, request, done) => this.remoteClients.ask(node, "invalidate", request, done),
+      defer,
+      interrupted: () => this.#warn(REDIRECT_INTERRUPTED),
     });
+    const { requests } = this.pubsub;
+    requests.serve("invalidate", (request) => this.tracking.leases.received(request));
+    const isUpgraded = (): boolean => replica.membership.featureLevel() >= LEVEL_0_5;
+    this.remoteClients = new RemoteClients(this, requests, isUpgraded);
     let owned = shards.slots.record?.owned ?? ALL_SLOTS;
     shards.onChanged(() => {
       const before = owned;
@@ -282,8 +296,19 @@ export abstract class ConnectionHost implements ServerView {
       this.tracking.allChanged();
     });
     const kill = (filter: KillFilter): number => killMatching(this, filter);
-    this.otherNodes = new OtherNodes(this, this.pubsub.requests, kill);
-    this.lookups.missed = keyspaceEvents.keyMissed.bind(keyspaceEvents);
+    this.otherNodes = new OtherNodes(this, requests, kill);
+    // Only this node sees its reads, so it relays their events. A relayed message would reach the other shards too.
+    const readEvents = new KeyspaceEvents({
+      shards,
+      classes,
+      deliver: (event) => {
+        const here = this.pubsub.deliver(event);
+        if (!shards.isSharded && this.pubsub.allReceivers(event) > here)
+          this.pubsub.relay(event, 0);
+      },
+      missed: () => undefined,
+    });
+    this.lookups.missed = readEvents.keyMissed.bind(readEvents);
     this.randomBytes = options.randomBytes ?? ((count) => randomBytes(count));
     this.runId = this.randomBytes(20).toString("hex");
     this.startedAtMs = options.clock.nowMs();
@@ -368,9 +393,17 @@ export abstract class ConnectionHost implements ServerView {
   }
 
   explainModules(): void {
-    const passed = this.#moduleLogLimiter.pass("", this.nowMs());
-    if (passed === null) return;
-    this.logger.warn(passed, "MODULE LOAD was refused: modules are not supported");
+    this.#warn("MODULE LOAD was refused: modules are not supported");
+  }
+
+  #warn(message: string): void {
+    const passed = this.#logLimiter.pass(message, this.nowMs());
+    if (passed !== null) this.logger.warn(passed, message);
+  }
+
+  allows(client: ClientView, command: string): boolean {
+    const user = client.user === null ? undefined : this.guard.users().get(client.user);
+    return user !== undefined && this.guard.allows(user, command);
   }
 
   blockProcess(milliseconds: number): void {

@@ -119,6 +119,7 @@ export class ConnectedClients {
       "closing clients so that they fail over: this node is partitioned from the quorum " +
         "(cut-off-client-timeout-ms)",
     );
+    this.#host.tracking.redirects.abandon();
     for (const connection of leaving) {
       // Without a quorum, the blocking command cannot be withdrawn.
       if (connection.isBlocked) connection.close(false);

@@ -51,6 +51,7 @@ import {
   type Reading,
   type ReadConfirmation,
 } from "./read-confirmation.ts";
+import { runKeyUsage } from "./key-usage.ts";
 import { isGathered, runGathered, runSearch, runSharedWrite } from "./late-requests.ts";
 import { DEFERRED, HELD_UP, PAUSED, TAKEN, TLS_HANDSHAKE, UNCONFIRMED } from "./outcomes.ts";
 import type { Pipeline } from "./pipeline.ts";
@@ -416,6 +417,8 @@ export class Dispatcher {
     else if (isGathered(command, this.#client.host)) runGathered(this.#context, command, argv);
     else if (command.kind === "read" && command.searches === true) {
       runSearch(this.#context, command, argv);
+    } else if (command.kind === "read" && command.isNodeSpecific === true) {
+      runKeyUsage(this.#context, command, argv);
     } else runCommand(this.#context, command, argv);
     return TAKEN;
   }
@@ -440,7 +443,7 @@ export class Dispatcher {
 function mayWait(command: RunnableCommand, argv: Argv): boolean {
   if (command.kind !== "read") return false;
   const usesIndex = command.searches === true || command.acrossShards !== undefined;
-  return usesIndex || timeoutMsOfRead(command, argv) !== null;
+  return usesIndex || command.isNodeSpecific === true || timeoutMsOfRead(command, argv) !== null;
 }
 
 /** The timeout of a blocking read, or null if the read does not block. */

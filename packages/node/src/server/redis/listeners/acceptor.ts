@@ -27,8 +27,8 @@ export interface AcceptorOptions {
   readonly tls?: TlsServiceOptions;
   /** False: read by "data" events only. */
   readonly staticReads?: boolean;
-  /** 1 when not given. */
-  readonly firstClientId?: number;
+  /** The default counts from 1. */
+  readonly nextClientId?: () => number;
 }
 
 /** How a client connected. */
@@ -50,15 +50,16 @@ export class Acceptor {
   /** Null if TLS is not configured. */
   readonly tls: TlsService | null;
   readonly listeners: Listeners;
-  #nextClientId: number;
+  readonly #nextClientId: () => number;
 
   constructor(
     host: ConnectionHost,
     connections: Map<number, Connection>,
     options: AcceptorOptions,
   ) {
-    const { tls, staticReads = true, firstClientId = 1 } = options;
-    this.#nextClientId = firstClientId;
+    const { tls, staticReads = true } = options;
+    let lastId = 0;
+    this.#nextClientId = options.nextClientId ?? (() => ++lastId);
     this.#host = host;
     this.#connections = connections;
     this.reader = new ClientReader(staticReads, host.logger);
@@ -126,7 +127,9 @@ export class Acceptor {
     { tls = null, mayBeDefault = true, isOverHttp = false }: Manner = {},
   ): Connection {
     const connectedAtMs = this.#host.clock.nowMs();
-    const identity = { id: this.#nextClientId++, connectedAtMs, ...ends, tls };
+    let id = this.#nextClientId();
+    while (this.#connections.has(id)) id = this.#nextClientId();
+    const identity = { id, connectedAtMs, ...ends, tls };
     const isImplicitDefault: ImplicitDefault = () =>
       mayBeDefault && this.#host.admissionControl.admission(ends.origin) === "implicitDefault";
     const connection = new Connection(identity, stream, this.#host, isImplicitDefault);

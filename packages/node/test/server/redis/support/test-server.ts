@@ -38,6 +38,7 @@ export interface TestServerOptions {
   /** The Pub/Sub transport to other nodes. */
   readonly messages?: PubSubTransport;
   readonly shards?: ShardsView;
+  readonly nextClientId?: () => number;
 }
 
 export class ManualClock implements ServerClock {
@@ -153,6 +154,7 @@ export async function openTestServer(options: TestServerOptions = {}): Promise<T
     ...(options.certificates === undefined ? {} : { certificates: options.certificates }),
     ...(elements === undefined ? {} : { elements }),
     ...(options.messages === undefined ? {} : { messages: options.messages }),
+    ...(options.nextClientId === undefined ? {} : { nextClientId: options.nextClientId }),
     ...(options.shards === undefined ? {} : { shards: options.shards }),
     ...(credentials === undefined ? {} : { tls: { credentials, logins: access.certificates } }),
   });
