@@ -87,7 +87,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     // These build the older releases. The CI tier builds only the latest one.
     "test/promises/releases/{full-restart,stored-replies/every-release}",
     // These restart a released program many times.
-    "test/promises/releases/{chosen-consistency,sharded-upgrade}",
+    "test/promises/releases/{chosen-consistency,cluster-clients,sharded-upgrade}",
     // This test needs SeaweedFS.
     "test/e2e/backup-s3",
     // These start or restart many processes.

@@ -58,6 +58,18 @@ variable "port" {
   default     = 6380
 }
 
+variable "cluster_client_port" {
+  description = "TLS port of the first shard for clients in Redis Cluster mode, usually 7380. They need it unless the cluster is sharded. 0 disables it."
+  type        = number
+  default     = 0
+}
+
+variable "announce_cluster_mode" {
+  description = "Serve clients in Redis Cluster mode on `port` too, while they move to `cluster_client_port`."
+  type        = bool
+  default     = false
+}
+
 variable "sentinel_port" {
   description = "TLS port for Sentinel clients on every machine, usually 26380. 0 disables it, and so does sharding."
   type        = number
@@ -204,6 +216,14 @@ job "ferrite" {
         }
         port "gossip" {}
         port "http" {}
+
+        dynamic "port" {
+          for_each = var.cluster_client_port == 0 || shard.key > 0 ? [] : [var.cluster_client_port]
+          labels   = ["cluster"]
+          content {
+            static = port.value
+          }
+        }
 
         dynamic "port" {
           for_each = var.sentinel_port == 0 || var.shards > 1 ? [] : [var.sentinel_port]
@@ -368,6 +388,8 @@ job "ferrite" {
             tls-ca-cert-file {{ env "NOMAD_SECRETS_DIR" }}/ca.pem
             tls-crl-file {{ env "NOMAD_SECRETS_DIR" }}/crl.pem
             tls-auth-clients-user CN
+            ${var.cluster_client_port == 0 || shard.key > 0 ? "" : "cluster-client-tls-port ${var.cluster_client_port}"}
+            ${var.announce_cluster_mode ? "announce-cluster-mode yes" : ""}
             ${var.sentinel_port == 0 || var.shards > 1 ? "" : "sentinel-tls-port ${var.sentinel_port}"}
             ${var.sentinel_port == 0 || var.shards > 1 ? "" : "sentinel-master-name ${var.sentinel_master_name}"}
             # `admin` has no password and can log in only with a certificate.

@@ -349,7 +349,6 @@ const DIFFERENT_REPLIES: ReadonlySet<string> = new Set([
   "acl|save",
   "client|help",
   "config|help",
-  "asking",
   "auth",
   "bgrewriteaof",
   "bgsave",
@@ -366,8 +365,6 @@ const DIFFERENT_REPLIES: ReadonlySet<string> = new Set([
   "module|loadex",
   "module|unload",
   "monitor",
-  "readonly",
-  "readwrite",
   // Skipped because redis-server would start to replicate when given a host and a port.
   "replicaof",
   "role",

@@ -17,7 +17,9 @@ const DATAGRAM_BYTES = 66;
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  cluster = await TestCluster.start({ settings: { "gossip-port": "0" } });
+  cluster = await TestCluster.start({
+    settings: { "gossip-port": "0", "announce-cluster-mode": "yes" },
+  });
   await until("all nodes respond to each other's pings", async () => {
     const flags = await Promise.all(NODES.map((node) => respondingPeers(node)));
     return flags.every((count) => count === 2);

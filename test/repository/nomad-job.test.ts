@@ -78,12 +78,17 @@ test("Nomad is installed in CI, so that the tests below are not skipped there", 
 });
 
 describe.skipIf(nomad === null)("The Nomad job", () => {
-  it.each([null, 26_380])(
-    "renders valid node settings if the Sentinel port is %s",
-    async (port) => {
+  it.each([
+    [null, 7380],
+    [26_380, null],
+  ])(
+    "renders valid node settings if the Sentinel port is %s and the cluster port is %s",
+    async (port, clusterPort) => {
       const { Templates } = await taskOf(
         "vault_address=https://vault.example.org:8200",
         `sentinel_port=${port ?? 0}`,
+        `cluster_client_port=${clusterPort ?? 0}`,
+        `announce_cluster_mode=${clusterPort !== null}`,
       );
       const template = Templates.find(({ DestPath }) => DestPath.endsWith("/ferrite.conf"));
       const content = filledIn(template?.EmbeddedTmpl ?? "", TASK_ENVIRONMENT);
@@ -94,6 +99,8 @@ describe.skipIf(nomad === null)("The Nomad job", () => {
         atRestEncryption: true,
         tlsPort: 20_000,
         sentinelTlsPort: port,
+        clusterClientTlsPort: clusterPort,
+        announcesClusterMode: clusterPort !== null,
         maxMemoryBytes: 512 * 1024 * 1024,
       });
       expect(warnings).toEqual([]);

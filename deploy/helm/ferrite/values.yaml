@@ -55,6 +55,10 @@ semanticCache:
 answers:
   enabled: false
 
+clusterClients:
+  # Serves clients in Redis Cluster mode on ports 7379 and 7380 (TLS), also without shards. Nodes then announce their DNS names to clients.
+  enabled: false
+
 sentinel:
   # Serves the Sentinel protocol on ports 26379 and 26380 (TLS). Nodes then announce their DNS names to clients.
   enabled: false
@@ -81,7 +85,7 @@ shutdownDelaySeconds: 5
 # How long a starting node may take to load its snapshot and log.
 startupSeconds: 3600
 
-# The DNS domain of the Kubernetes cluster. It is part of the names that shards and Sentinel announce, and of certificates.
+# The DNS domain of the Kubernetes cluster. It is part of the names that nodes announce, and of certificates.
 clusterDomain: cluster.local
 
 service:

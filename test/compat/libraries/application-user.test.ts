@@ -52,7 +52,9 @@ it("the recommended application user can run a BullMQ job", async () => {
 });
 
 it("the recommended application user can use cluster mode, transactions and pub/sub, but only with its own keys and channels", async () => {
-  const client = new Cluster([address(1)], { redisOptions: LOGIN });
+  const client = new Cluster([{ ...address(1), port: servers.clusterPort(1) }], {
+    redisOptions: LOGIN,
+  });
   onTestFinished(() => client.disconnect());
   expect(await client.multi().set("shop:a", "1").publish("shop:a", "set").exec()).toEqual([
     [null, "OK"],

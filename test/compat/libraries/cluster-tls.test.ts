@@ -5,11 +5,12 @@ import { createCluster } from "redis";
 import { expect, it, onTestFinished } from "vitest";
 import { TestCluster } from "../../e2e/harness/cluster.ts";
 import { freePorts } from "../../e2e/harness/free-ports.ts";
+import { RespClient } from "../../e2e/harness/resp-client.ts";
 
 const host = "127.0.0.1";
 
-it("ioredis and node-redis in cluster mode learn the TLS ports from a follower, and keep working after the leader is killed", async () => {
-  const cluster = await TestCluster.prepare();
+it("ioredis and node-redis in cluster mode learn the cluster TLS ports from a follower, and keep working after the leader is killed", async () => {
+  const cluster = await TestCluster.prepare({ hasClusterPorts: true });
   onTestFinished(() => cluster.close());
   const ports = await freePorts(cluster.nodes.length);
   const peerFile = (index: number, name: string): string => {
@@ -18,7 +19,8 @@ it("ioredis and node-redis in cluster mode learn the TLS ports from a follower, 
   };
   for (const [index, port] of ports.entries()) {
     cluster.spawn(index, {
-      "tls-port": String(port),
+      "tls-port": "auto",
+      "cluster-client-tls-port": String(port),
       "tls-auth-clients": "no",
       "tls-cert-file": peerFile(index, "tls-cert-file"),
       "tls-key-file": peerFile(index, "tls-key-file"),
@@ -45,9 +47,9 @@ it("ioredis and node-redis in cluster mode learn the TLS ports from a follower, 
   expect(await ioredis.set("a", "before")).toBe("OK");
   expect(await nodeRedis.get("a")).toBe("before");
   expect(new Set(ioredis.nodes().map(({ options }) => options.port))).toEqual(new Set(ports));
-  expect(await cluster.call(follower, "CLUSTER", "NODES")).toContain(
-    `:${cluster.nodes[leader].port}@`,
-  );
+  const plain = await RespClient.connect(cluster.clusterPorts[follower]);
+  onTestFinished(() => plain.close());
+  expect(await plain.call("CLUSTER", "NODES")).toContain(`:${cluster.clusterPorts[leader]}@`);
 
   await cluster.end(leader, "SIGKILL");
   const longWait = { timeout: 30_000 };

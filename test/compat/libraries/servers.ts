@@ -8,6 +8,8 @@ import { TestCluster } from "../../e2e/harness/cluster.ts";
 export interface Servers {
   /** The port of a node. The index wraps around. */
   port(node: number): number;
+  /** The port of a node for cluster clients. */
+  clusterPort(node: number): number;
   /** Kills the leader and restarts it after a while. */
   loseLeader(): Promise<void>;
 }
@@ -21,7 +23,7 @@ const DOWN_MS = 1500;
 export function useServers(): Servers {
   let cluster: TestCluster | null = null;
   beforeAll(async () => {
-    if (redisPort === 0) cluster = await TestCluster.start();
+    if (redisPort === 0) cluster = await TestCluster.start({ hasClusterPorts: true });
     await cluster?.newestLevel();
   });
   afterAll(async () => {
@@ -29,6 +31,7 @@ export function useServers(): Servers {
   });
   return {
     port: (node) => cluster?.nodes[node % NODES].port ?? redisPort,
+    clusterPort: (node) => cluster?.clusterPorts[node % NODES] ?? redisPort,
     loseLeader: async () => {
       if (cluster === null) return;
       const leader = await cluster.leader();

@@ -85,7 +85,7 @@ test("messages to a Socket.IO room reach its members on all web servers, in orde
 });
 
 test("the Socket.IO adapter with ioredis in cluster mode counts each web server once, before and after the leader is killed", async () => {
-  const nodes = [0, 1, 2].map(address);
+  const nodes = [0, 1, 2].map((node) => ({ ...address(node), port: servers.clusterPort(node) }));
   const chats = await Promise.all(nodes.map(() => chat(() => new Cluster(nodes), "cluster")));
   const received: string[][] = [[], [], []];
   for (const [at, { url }] of chats.entries()) await guest(url, "hall", received[at]);

@@ -6,7 +6,7 @@ import { expect, it, onTestFinished } from "vitest";
 import { TestCluster } from "../../e2e/harness/cluster.ts";
 import { RespError, type RespClient } from "../../e2e/harness/resp-client.ts";
 
-const USERS = { admin: "+@all", app: "+@all -@dangerous" };
+const USERS = { admin: "+@all", app: "+@all -@dangerous", nameless: "+@all -client" };
 const HANDSHAKE = [
   "CLIENT SETNAME host(SE.Redis-v2.8.0)",
   "CLIENT SETINFO lib-name SE.Redis",
@@ -42,7 +42,7 @@ async function autoConfigure(client: RespClient, user: string): Promise<Record<s
   };
 }
 
-it("StackExchange.Redis's handshake identifies a follower as a standalone primary, even for a user without @dangerous and after the leader is killed", async () => {
+it("StackExchange.Redis's handshake identifies a follower as a standalone primary, even for a user without @dangerous or CLIENT, and after the leader is killed", async () => {
   const cluster = await TestCluster.start();
   onTestFinished(() => cluster.close());
   for (const [user, rules] of Object.entries(USERS)) {

@@ -23,7 +23,11 @@ it.skipIf(INSTALLED === "").for([
   { timeout: 400_000 + KILLS * 30_000 },
   async ({ origin, release }) => {
     let program = release === null ? FERRITE : releasedProgram(release);
-    const cluster = await TestCluster.prepare({ programOf: () => program });
+    const cluster = await TestCluster.prepare({
+      hasClusterPorts: true,
+      programOf: () => program,
+      settingsUnknownTo: () => (program === FERRITE ? [] : ["cluster-client-port"]),
+    });
     onTestFinished(() => cluster.close());
     const sentinelPorts = await freePorts(cluster.nodes.length);
     const start = (index: number): Promise<void> => {
@@ -44,7 +48,7 @@ it.skipIf(INSTALLED === "").for([
         ...process.env,
         PYTHONPATH: join(INSTALLED, "python"),
         SENTINEL_PORTS: sentinelPorts.join(),
-        PORTS: cluster.nodes.map(({ port }) => port).join(),
+        PORTS: cluster.clusterPorts.join(),
       },
     });
     onTestFinished(() => void clients.kill("SIGKILL"));

@@ -49,6 +49,8 @@ export interface TestClusterOptions {
   readonly founders?: number;
   /** Settings for every node, by their configuration names. */
   readonly settings?: Readonly<Record<string, string>>;
+  /** Whether every node gets a `cluster-client-port`. */
+  readonly hasClusterPorts?: boolean;
   /** Environment of every node, besides PATH. */
   readonly environment?: Readonly<Record<string, string>>;
   /** Additional environment of one node. */
@@ -82,6 +84,8 @@ process.once("exit", () => {
 
 export class TestCluster {
   readonly nodes: readonly TestNode[];
+  /** By node index. Empty without `hasClusterPorts`. */
+  readonly clusterPorts: readonly number[];
   readonly directory: string;
   readonly #options: TestClusterOptions;
   readonly #children: (ChildProcess | null)[];
@@ -108,7 +112,8 @@ export class TestCluster {
   static async prepare(options: TestClusterOptions = {}): Promise<TestCluster> {
     const directory = mkdtempSync(join(tmpdir(), "ferrite-e2e-"));
     const count = options.nodes ?? 3;
-    const ports = await freePorts(count * 3);
+    const ports = await freePorts(count * (options.hasClusterPorts === true ? 4 : 3));
+    const clusterPorts = ports.slice(count * 3);
     const nodes = Array.from({ length: count }, (_, index): TestNode => {
       const name = `${options.shard?.namePrefix ?? "node"}${index + 1}`;
       return {
@@ -131,18 +136,27 @@ export class TestCluster {
       const address = await options.peerAddress?.(node);
       peerAddresses.set(node.name, address ?? `${node.host}:${node.peerPort}`);
     }
-    return new TestCluster({ directory, nodes, options, certificates, peerAddresses });
+    return new TestCluster({
+      directory,
+      nodes,
+      clusterPorts,
+      options,
+      certificates,
+      peerAddresses,
+    });
   }
 
   private constructor(parts: {
     readonly directory: string;
     readonly nodes: readonly TestNode[];
+    readonly clusterPorts: readonly number[];
     readonly options: TestClusterOptions;
     readonly certificates: ReadonlyMap<string, PeerFiles>;
     readonly peerAddresses: ReadonlyMap<string, string>;
   }) {
     this.directory = parts.directory;
     this.nodes = parts.nodes;
+    this.clusterPorts = parts.clusterPorts;
     this.#options = parts.options;
     this.#certificates = parts.certificates;
     this.#peerAddresses = parts.peerAddresses;
@@ -193,6 +207,9 @@ export class TestCluster {
   flags(index: number, more: Readonly<Record<string, string>> = {}): string[] {
     const settings = {
       ...this.#settingsOf(this.nodes[index]),
+      ...(this.#options.hasClusterPorts === true
+        ? { "cluster-client-port": String(this.clusterPorts[index]) }
+        : {}),
       ...(SPILLS_ALL ? { "debug-spill-bytes": "1" } : {}),
       ...this.#options.settings,
       ...more,

@@ -16,7 +16,11 @@ let west: readonly RegionNode[];
 
 beforeAll(async () => {
   regions = await TwoRegions.start({
-    settings: { "join-token": "a-join-token-for-both-regions", "acl-max-staleness-ms": "4000" },
+    settings: {
+      "join-token": "a-join-token-for-both-regions",
+      "acl-max-staleness-ms": "4000",
+      "announce-cluster-mode": "yes",
+    },
   });
   [east, west] = [regions.nodesOf("east"), regions.nodesOf("west")];
 });

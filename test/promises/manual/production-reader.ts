@@ -14,7 +14,7 @@ const VERIFYING_CLIENT = `node --input-type=module --eval '
   const tls = { ca: read("certs/ca.pem"), cert: read("certs/client-app/cert.pem"), key: read("certs/client-app/key.pem") };
   const redisOptions = { tls, username: "app", password: read("secrets/app.password", "utf8").trim() };
   const options = { redisOptions, scaleReads: "all", clusterRetryStrategy: null, slotsRefreshTimeout: 30_000 };
-  const cluster = new Cluster([{ host: "10.1.0.2", port: 6380 }], options);
+  const cluster = new Cluster([{ host: "10.1.0.2", port: 7380 }], options);
   await cluster.set("promoted", "yes");
   const values = await Promise.all(cluster.nodes("all").map((node) => node.get("greeting")));
   cluster.disconnect();

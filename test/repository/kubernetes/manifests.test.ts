@@ -27,7 +27,7 @@ const COMPLETE = [
   "atRest.existingSecret=ferrite-at-rest",
   "http.tokensSecret=ferrite-http",
   "answers.enabled=true",
-  "sentinel.enabled=true",
+  "clusterClients.enabled=true,sentinel.enabled=true",
   "monitoring.enabled=true",
 ];
 
@@ -128,7 +128,7 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
     ]);
   });
 
-  test.each(["shards=2", "sentinel.enabled=true"])(
+  test.each(["shards=2", "sentinel.enabled=true", "clusterClients.enabled=true"])(
     "use clusterDomain in every DNS name: %s",
     (value) => {
       const chart = JSON.stringify(renderChart(value, "clusterDomain=example.org"));

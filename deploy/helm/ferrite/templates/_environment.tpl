@@ -31,13 +31,17 @@
 # Only the first shard has the count, so that raising it restarts no other shard.
 - { name: FERRITE_SHARDS, value: {{ include "ferrite.shards" . | quote }} }
 {{- end }}
-{{- if or (include "ferrite.isSharded" .) (.Values.sentinel).enabled .Values.region }}
+{{- if or (include "ferrite.isSharded" .) (.Values.clusterClients).enabled (.Values.sentinel).enabled .Values.region }}
 - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
 - { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
 # Unlike the pod's IP address, this name survives a restart and is in the certificate.
 - { name: FERRITE_CLIENT_ANNOUNCE, value: "$(POD_NAME).{{ $shard }}-nodes.$(POD_NAMESPACE).{{ include "ferrite.serviceDomain" . }}:6379" }
 {{- else }}
 - { name: FERRITE_CLIENT_ANNOUNCE, value: "$(POD_IP):6379" }
+{{- end }}
+{{- if (.Values.clusterClients).enabled }}
+- { name: FERRITE_CLUSTER_CLIENT_PORT, value: "7379" }
+- { name: FERRITE_CLUSTER_CLIENT_TLS_PORT, value: "7380" }
 {{- end }}
 {{- if (.Values.sentinel).enabled }}
 - { name: FERRITE_SENTINEL_PORT, value: "26379" }

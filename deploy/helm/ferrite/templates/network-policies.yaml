@@ -30,6 +30,10 @@ spec:
         {{- if include "ferrite.hasAnswers" . }}
         - port: answers
         {{- end }}
+        {{- if (.Values.clusterClients).enabled }}
+        - port: cluster
+        - port: cluster-tls
+        {{- end }}
         {{- if (.Values.sentinel).enabled }}
         - port: sentinel
         - port: sentinel-tls

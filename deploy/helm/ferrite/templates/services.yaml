@@ -28,6 +28,10 @@ spec:
   ports:
     - { name: redis, port: 6379, targetPort: redis }
     - { name: rediss, port: 6380, targetPort: rediss }
+    {{- if (.Values.clusterClients).enabled }}
+    - { name: cluster, port: 7379, targetPort: cluster }
+    - { name: cluster-tls, port: 7380, targetPort: cluster-tls }
+    {{- end }}
     {{- if (.Values.sentinel).enabled }}
     - { name: sentinel, port: 26379, targetPort: sentinel }
     - { name: sentinel-tls, port: 26380, targetPort: sentinel-tls }

@@ -84,6 +84,10 @@ spec:
           ports:
             - { name: redis, containerPort: 6379 }
             - { name: rediss, containerPort: 6380 }
+            {{- if (.Values.clusterClients).enabled }}
+            - { name: cluster, containerPort: 7379 }
+            - { name: cluster-tls, containerPort: 7380 }
+            {{- end }}
             {{- if (.Values.sentinel).enabled }}
             - { name: sentinel, containerPort: 26379 }
             - { name: sentinel-tls, containerPort: 26380 }

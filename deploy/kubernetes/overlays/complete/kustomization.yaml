@@ -8,6 +8,7 @@ components:
   - ../../components/cert-manager
   - ../../components/monitoring
   - ../../components/answers
+  - ../../components/cluster-clients
   - ../../components/sentinel
   - ../../components/at-rest
   - ../../components/http-tokens

@@ -146,7 +146,8 @@ export function findShards(world: World, flags: ConnectionFlags): Promise<FoundS
 /** The fallback for users who may not run FERRITE.STATUS. */
 async function saysClusterMode(session: NodeSession): Promise<boolean> {
   const [hello] = await session.ask([["HELLO"]]);
-  return readFields(hello)?.get("mode") === "cluster";
+  const fields = readFields(hello);
+  return fields?.get("mode") === "cluster" && fields.get("ferrite_sharded") !== "no";
 }
 
 /** @param askedId the node that sent the list, which was reached with `flags` */

@@ -311,6 +311,7 @@ Examples:
   $ ferrite dev --shards 2                       two shards of three nodes, for cluster clients
   $ ferrite dev --base-port 7379 --data-dir two  a second cluster beside the first
   $ ferrite dev --set maxmemory=1gb              with a setting for every node
+  $ ferrite dev --set cluster-client-port=7379   cluster clients on 7379, 7479 and 7579
   $ ferrite dev --set sentinel-port=26379        Sentinel on 26379, 26479 and 26579
   $ ferrite dev --set semantic-cache-port=3000   node 2 gets 3100, and so on`;
 

@@ -29,6 +29,8 @@ export const FURTHER_PORTS: ReadonlySet<string> = new Set([
   "gossip-port",
   "sentinel-port",
   "sentinel-tls-port",
+  "cluster-client-port",
+  "cluster-client-tls-port",
 ]);
 
 export interface DevOptions {

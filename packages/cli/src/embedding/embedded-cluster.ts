@@ -36,6 +36,7 @@ export class EmbeddedClusterNode implements ClusterNode {
   readonly name: string;
   readonly shardId: number;
   readonly url: string;
+  readonly urlForClusterClients: string;
   readonly host: string = "127.0.0.1";
   readonly port: number;
   readonly #config: NodeConfig;
@@ -50,6 +51,8 @@ export class EmbeddedClusterNode implements ClusterNode {
     this.shardId = config.shardId;
     this.port = config.port!;
     this.url = clientUrl({ resp: [`${this.host}:${this.port}`], tls: [] }, config);
+    const clusterAddress = `${this.host}:${config.clusterClientPort ?? this.port}`;
+    this.urlForClusterClients = clientUrl({ resp: [clusterAddress], tls: [] }, config);
     this.#config = config;
     this.#logger = logger;
     this.#isMajority = isMajority;
@@ -122,7 +125,7 @@ export interface Cluster {
   readonly nodes: readonly ClusterNode[];
   /** The first node's URL. Every node accepts reads and writes for the keys of its shard. */
   readonly url: string;
-  /** The URLs of all nodes, for use as the root nodes of a cluster client. */
+  /** The root nodes for a cluster client. Without shards, these are the cluster ports of the nodes. */
   readonly urls: readonly string[];
   /** The node that leads a shard, by default the first, or null while there is none. */
   leader(shardId?: number): ClusterNode | null;
@@ -153,7 +156,7 @@ export class EmbeddedCluster implements Cluster {
   }
 
   get urls(): readonly string[] {
-    return this.nodes.map(({ url }) => url);
+    return this.nodes.map((node) => node.urlForClusterClients);
   }
 
   leader(shardId = 0): ClusterNode | null {

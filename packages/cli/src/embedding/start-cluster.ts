@@ -50,6 +50,7 @@ const CHOSEN_SETTINGS: readonly string[] = [
   "node-name",
   "bind",
   "port",
+  "cluster-client-port",
   "unixsocket",
   "client-announce",
   "peers",
@@ -69,7 +70,7 @@ export function checkClusterSettings(settings: EmbeddedSettings): void {
   throw new EmbeddingError("badArgument", `${chosen} cannot be set: startCluster chooses it`);
 }
 
-/** `ports` has two ports for each node in `certificates`. @throws ConfigError */
+/** `ports` has three ports for each node in `certificates`. @throws ConfigError */
 export function planCluster(
   settings: EmbeddedSettings,
   shards: number,
@@ -79,6 +80,7 @@ export function planCluster(
 ): readonly NodeConfig[] {
   const names = [...certificates.keys()];
   const peerPorts = ports.slice(names.length);
+  const clusterPorts = ports.slice(2 * names.length);
   const shardSize = names.length / shards;
   const nodes = names.map((name, at) => ({
     name,
@@ -95,6 +97,7 @@ export function planCluster(
       dir: join(directory, name),
       bind: "127.0.0.1",
       port: ports[at],
+      "cluster-client-port": shards === 1 ? clusterPorts[at] : 0,
       "peer-port": peerPorts[at],
       "peer-tls-cert-file": files.certFile,
       "peer-tls-key-file": files.keyFile,
@@ -146,7 +149,7 @@ export async function startCluster(options: ClusterOptions = {}): Promise<Cluste
     const directory = join(data.path, "certs");
     const certificates = await ensureDevelopmentCertificates({ directory, nodeNames });
     for (let attempt = 1; ; attempt += 1) {
-      const ports = await reservePorts(2 * certificates.size);
+      const ports = await reservePorts(3 * certificates.size);
       try {
         const all = { ...data.settings, ...settings };
         const plan = planCluster(all, shards, data.path, certificates, ports);

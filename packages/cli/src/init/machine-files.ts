@@ -36,6 +36,8 @@ tls-cert-file cert.pem
 tls-key-file key.pem
 tls-ca-cert-file ca.pem
 tls-crl-file ca.crl
+# Clients in Redis Cluster mode, which fail over by themselves, connect to this port in the same way.
+cluster-client-tls-port 7380
 
 peer-tls-cert-file peer-cert.pem
 peer-tls-key-file peer-key.pem

@@ -80,6 +80,8 @@ function portSetting(config: NodeConfig, port: number | undefined): string {
     "tls-port": config.tlsPort,
     "sentinel-port": config.sentinelPort,
     "sentinel-tls-port": config.sentinelTlsPort,
+    "cluster-client-port": config.clusterClientPort,
+    "cluster-client-tls-port": config.clusterClientTlsPort,
     "peer-port": config.peerPort,
   };
   return Object.entries(settings).find(([, value]) => value === port)?.[0] ?? "port";

@@ -93,9 +93,9 @@ describe("the generated configuration of an embedded cluster", () => {
       1,
       "/data",
       certificates,
-      [1, 2, 3, 4],
+      [1, 2, 3, 4, 5, 6],
     );
-    expect(first).toMatchObject({ port: 1, peerPort: 3, requirepass: "x" });
+    expect(first).toMatchObject({ port: 1, peerPort: 3, clusterClientPort: 5, requirepass: "x" });
     expect(first?.peers).toEqual([{ name: "node2", address: "127.0.0.1:4" }]);
     expect(second).toMatchObject({ dataDir: "/data/node2", peerTlsCertFile: "/c.crt" });
   });
@@ -113,7 +113,7 @@ it.each([0, 500])(
     onTestFinished(() => rmSync(directory, { recursive: true, force: true }));
     const nodeNames = ["node1", "node2", "node3"];
     const certificates = await ensureDevelopmentCertificates({ directory, nodeNames });
-    const ports = await reservePorts(6);
+    const ports = await reservePorts(9);
     const [alone] = planCluster({}, 1, directory, certificates, ports);
     const cluster = new EmbeddedCluster([alone], undefined, () => Promise.resolve());
     await expect(cluster.start(timeoutMs)).rejects.toThrow(

@@ -149,6 +149,8 @@ function checkPorts(config: NodeConfig, report: Report): void {
     ["tlsPort", config.tlsPort],
     ["sentinelPort", config.sentinelPort],
     ["sentinelTlsPort", config.sentinelTlsPort],
+    ["clusterClientPort", config.clusterClientPort],
+    ["clusterClientTlsPort", config.clusterClientTlsPort],
     ["peerPort", hasPeerPort(config) ? config.peerPort : null],
   ];
   if (config.answersPort !== null && config.httpPort === null) {
@@ -156,6 +158,10 @@ function checkPorts(config: NodeConfig, report: Report): void {
   }
   if (config.sentinelTlsPort !== null && (config.tlsPort ?? 0) === 0) {
     report("sentinelTlsPort", "needs a fixed tls-port, to which it sends clients");
+  }
+  const hasTls = config.tlsPort !== null && config.tlsCertFile !== null;
+  if (config.clusterClientTlsPort !== null && !hasTls) {
+    report("clusterClientTlsPort", "needs tls-port and its certificate");
   }
   if (config.sentinelPort !== null && parseHostPort(config.clientAnnounce)?.port === 0) {
     report("sentinelPort", "needs a fixed port or client-announce, to which it sends clients");

@@ -12,7 +12,7 @@ import { OBSERVABILITY_SETTINGS } from "./table/observability-settings.ts";
 import { PEER_TLS_SETTINGS } from "./table/peer-tls-settings.ts";
 import { READ_WRITE_SETTINGS } from "./table/read-write-settings.ts";
 import { SECURITY_SETTINGS } from "./table/security-settings.ts";
-import { SENTINEL_SETTINGS } from "./table/sentinel-settings.ts";
+import { FAILOVER_SETTINGS } from "./table/failover-settings.ts";
 import { DISCOVERY_SETTINGS } from "./table/discovery-settings.ts";
 import { SHARD_SETTINGS } from "./table/shard-settings.ts";
 import type { Setting, SettingGroup, SettingTable, ValuesOf } from "./table/setting.ts";
@@ -28,7 +28,7 @@ export type { Setting, SettingGroup };
 const TABLE = {
   ...NODE_SETTINGS,
   ...CLIENT_SETTINGS,
-  ...SENTINEL_SETTINGS,
+  ...FAILOVER_SETTINGS,
   ...AGREED_SETTINGS,
   ...TLS_SETTINGS,
   ...PEER_TLS_SETTINGS,

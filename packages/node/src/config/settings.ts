@@ -38,9 +38,6 @@ export class Settings implements SettingsView {
   /** The latest CONFIG REWRITE. Chaining on it serializes the writes. */
   #rewritten: Promise<unknown> = Promise.resolve();
 
-  /** For CONFIG GET cluster-enabled, which depends on the replicated state. */
-  isSharded: () => boolean = () => false;
-
   constructor(config: NodeConfig) {
     this.#config = config;
     this.#askedPorts = { port: config.port, tlsPort: config.tlsPort };
@@ -79,10 +76,7 @@ export class Settings implements SettingsView {
   /** A setting's value as CONFIG GET shows it (secrets hidden), or undefined when there is no such setting. */
   get(name: string): string | undefined {
     const field = fieldOfName(name);
-    if (field === undefined) {
-      const fixed = fixedSetting(name);
-      return fixed?.name === "cluster-enabled" && this.isSharded() ? "yes" : fixed?.value;
-    }
+    if (field === undefined) return fixedSetting(name)?.value;
     const text = this.#agreed.get(field)?.() ?? shownValue(this.#config, field);
     return text === "auto" ? (this.#automatic.get(field)?.() ?? text) : text;
   }

@@ -183,7 +183,8 @@ describe("a configuration error", () => {
       "a Redis setting whose value is fixed in Ferrite",
       { file: file("cluster-enabled yes") },
       "ferrite.conf:1: cluster-enabled is always no: sharding is configured with shards, " +
-        "shard-id and first-shard; CONFIG GET then shows yes",
+        "shard-id and first-shard, and a port for cluster clients with cluster-client-port; " +
+        "CONFIG GET shows yes on the ports that serve them",
     ],
     [
       "a peer without a name",

@@ -67,8 +67,14 @@ function clientPorts(config: NodeConfig): ListenPort[] {
   return [
     { ...plain, setting: "port", port: config.port },
     { ...plain, setting: "sentinel-port", port: config.sentinelPort },
+    { ...plain, setting: "cluster-client-port", port: config.clusterClientPort },
     { ...tls, setting: "tls-port", port: hasTls ? config.tlsPort : null },
     { ...tls, setting: "sentinel-tls-port", port: hasTls ? config.sentinelTlsPort : null },
+    {
+      ...tls,
+      setting: "cluster-client-tls-port",
+      port: hasTls ? config.clusterClientTlsPort : null,
+    },
   ].flatMap(({ port, ...rest }) => (port === null ? [] : [{ ...rest, port, ipv6Only: true }]));
 }
 

@@ -114,7 +114,10 @@ export interface NodeAddresses {
 /** Collects the facts about this node that FERRITE.DOCTOR checks. */
 function createCheckup(
   node: RunningNode,
-  services: () => Pick<LiveNode, "answersRefusal" | "externalSentinels" | "tiering">,
+  services: () => Pick<
+    LiveNode,
+    "answersRefusal" | "externalSentinels" | "misdirectedClient" | "tiering"
+  >,
 ): NodeCheckup {
   const { settings, view, atRest, audit, certificates } = node;
   const clockSteps = new ClockSteps();
@@ -242,6 +245,7 @@ export async function serveNode(
     checkup: createCheckup(node, () => ({
       answersRefusal: answers.searchRefusal,
       externalSentinels: server.sentinel.externalMonitors,
+      misdirectedClient: server.misdirectedClients.recentAddress,
       tiering: { ...view.tiering(), hitRate: tieringHitRate(server) },
     })),
     ending: new ShutdownCommand({ ending: node.ending, draining, delayMs: config.shutdownDelayMs }),
@@ -264,6 +268,7 @@ export async function serveNode(
     sentinelPortOf: (id, isTls) =>
       links.network.sentinelPortsOf(id)?.[isTls ? "tls" : "plain"] ?? null,
     nextClientId: () => clientIds.next(),
+    peerClusterPorts: (name) => links.network.clusterPortsOf(name),
     ...(credentials === null ? {} : { tls: { credentials, logins: access.access.certificates } }),
   });
   running.signals.roundDone = () => server.flush();
@@ -383,7 +388,6 @@ function followSettings(node: RunningNode, server: RespServer, access: NodeAcces
     const { keyspaceEvents } = view.settings.current;
     return keyspaceEvents === undefined ? undefined : printEventClasses(keyspaceEvents);
   });
-  settings.isSharded = () => server.shards.isSharded;
   settings.showAgreed("aclNewCommands", () => view.access.users().knownCommands?.policy);
   settings.showAgreed("requirepass", () => {
     const passwords = view.access.users().get(DEFAULT_USER_NAME)?.passwords ?? [];

@@ -28,7 +28,7 @@ import type { PeerRefusalReason } from "./connection-refusal.ts";
 import { PeerError } from "./errors.ts";
 import { Formation } from "./bootstrap/formation.ts";
 import { GROUP_ID } from "./codec/frame.ts";
-import type { Hello, HintedMember, SentinelPorts } from "./codec/hello.ts";
+import type { Hello, HintedMember, ClientPorts } from "./codec/hello.ts";
 import { Introductions } from "./bootstrap/introductions.ts";
 import { FlushSchedule } from "./link/flush-schedule.ts";
 import type { Genesis, Member } from "../../engine/membership/member.ts";
@@ -46,6 +46,8 @@ export class PeerNetwork
   readonly #introductions = new Introductions(this.self.id);
   /** By name, as each peer last announced it. It outlasts the link. */
   readonly #locations = new Map<string, Location>();
+  /** By name too. A member stays in CLUSTER NODES while its link is down. */
+  readonly #clusterPorts = new Map<string, ClientPorts | undefined>();
   #ownIntroduction: GossipIntroduction | null = null;
   readonly #joinListeners: ((request: JoinRequest) => void)[] = [];
   readonly #removedListeners: ((text: string) => void)[] = [];
@@ -129,8 +131,13 @@ export class PeerNetwork
   }
 
   /** The Sentinel ports that a peer has announced. */
-  sentinelPortsOf(id: NodeId): SentinelPorts | undefined {
+  sentinelPortsOf(id: NodeId): ClientPorts | undefined {
     return this.#helloOf(id)?.sentinelPorts;
+  }
+
+  /** The cluster ports that a peer has last announced. */
+  clusterPortsOf(name: string): ClientPorts | undefined {
+    return this.#clusterPorts.get(name);
   }
 
   announceProbes(contact: ProbeContact): void {
@@ -322,6 +329,7 @@ export class PeerNetwork
       version: this.options.version,
       tlsAddress: this.options.tlsAddress,
       sentinelPorts: this.options.sentinelPorts,
+      clusterPorts: this.options.clusterPorts,
       location: this.options.location?.(),
       probes: this.#probes,
       members: this.#hintedMembers(),
@@ -387,7 +395,8 @@ export class PeerNetwork
     for (const listener of this.#joinListeners) listener(request);
   }
 
-  heard({ nodeId: id, name, gossip, location = NOWHERE }: Hello): void {
+  heard({ nodeId: id, name, gossip, location = NOWHERE, clusterPorts }: Hello): void {
+    this.#clusterPorts.set(name, clusterPorts);
     this.#locations.set(name, location);
     this.#introductions.observe({ id, name }, gossip);
   }

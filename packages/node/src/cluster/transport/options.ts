@@ -3,7 +3,7 @@ import type { Location } from "../../engine/membership/regions.ts";
 import { parseHostPort, type HostPort } from "../../config/host-port.ts";
 import type { LiveCredentials } from "../../platform/tls/live-credentials.ts";
 import { isNodeId, type Genesis, type NodeIdentity } from "../../engine/membership/member.ts";
-import { MEMBERS_MAX, type SentinelPorts } from "./codec/hello.ts";
+import { MEMBERS_MAX, type ClientPorts } from "./codec/hello.ts";
 import { badOption } from "./errors.ts";
 import { checkPeerLimits, type PeerLimits } from "./limits.ts";
 
@@ -39,7 +39,8 @@ export interface PeerNetworkOptions {
   readonly clientAnnounce: string;
   /** The host:port that is announced to TLS clients, or null. */
   readonly tlsAddress: string | null;
-  readonly sentinelPorts?: SentinelPorts;
+  readonly sentinelPorts?: ClientPorts;
+  readonly clusterPorts?: ClientPorts;
   /** The current location. Call `PeerNetwork.announce` when it changes. */
   location?(): Location;
   /** The highest feature level that this release supports. */

@@ -35,7 +35,8 @@ export const FIXED_SETTINGS: readonly FixedSetting[] = [
   required(
     "cluster-enabled",
     "no",
-    "sharding is configured with shards, shard-id and first-shard; CONFIG GET then shows yes",
+    "sharding is configured with shards, shard-id and first-shard, and a port for cluster " +
+      "clients with cluster-client-port; CONFIG GET shows yes on the ports that serve them",
   ),
   required("replicaof", "", "cluster members are configured with peers"),
   required("slaveof", "", "cluster members are configured with peers"),

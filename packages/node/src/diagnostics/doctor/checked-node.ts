@@ -43,6 +43,8 @@ export interface LiveNode {
   readonly answersRefusal: string | null;
   /** How many Redis Sentinel processes monitor the node. */
   readonly externalSentinels: number;
+  /** The address of a cluster client that has recently been refused on a standalone port, or null. */
+  readonly misdirectedClient: string | null;
   readonly nowMs: number;
 }
 

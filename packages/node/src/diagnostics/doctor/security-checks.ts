@@ -50,8 +50,13 @@ const MANUAL = Object.entries({
 }).map(([check, item]) => manual(check, item));
 
 /** A non-loopback address with a plaintext port, if there is one. */
-function plainAddress({ port, sentinelPort, bind }: NodeConfig): string | undefined {
-  return (port ?? sentinelPort) === null
+function plainAddress({
+  port,
+  sentinelPort,
+  clusterClientPort,
+  bind,
+}: NodeConfig): string | undefined {
+  return (port ?? sentinelPort ?? clusterClientPort) === null
     ? undefined
     : bind.find((address) => !isThisMachine(address));
 }

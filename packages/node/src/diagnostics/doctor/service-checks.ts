@@ -1,4 +1,4 @@
-/** Checks a node's services: encryption keys, audit sinks, the semantic cache, Sentinel, read consistency and leases. */
+/** Checks a node's services: encryption keys, audit sinks, the semantic cache, Sentinel and cluster clients, read consistency and leases. */
 import type { CheckResult } from "../../server/commands/checkup-view.ts";
 import { toSet, type CheckedNode } from "./checked-node.ts";
 import { error, good, manual, unknown, warning } from "./results.ts";
@@ -9,6 +9,7 @@ export function serviceChecks(node: CheckedNode): readonly CheckResult[] {
     ...auditSinkChecks(node),
     answerCheck(node),
     sentinelCheck(node),
+    clusterClientCheck(node),
     consistencyCheck(node),
     ...leaseChecks(node),
   ].filter((result) => result !== null);
@@ -45,6 +46,24 @@ function sentinelCheck(node: CheckedNode): CheckResult | null {
     cause:
       "Redis Sentinel cannot promote a Ferrite node; stop it and point its clients at the sentinel-port of each node",
     command: hasPort ? "redis-cli client list type pubsub" : toSet(node, "sentinelPort", "26379"),
+  });
+}
+
+function clusterClientCheck(node: CheckedNode): CheckResult | null {
+  const address = node.live?.misdirectedClient ?? null;
+  if (address === null) return null;
+  const { port, clusterClientPort, clusterClientTlsPort } = node.config;
+  const suggestion =
+    port === null
+      ? toSet(node, "clusterClientTlsPort", "7380")
+      : toSet(node, "clusterClientPort", "7379");
+  const hasPort = (clusterClientPort ?? clusterClientTlsPort) !== null;
+  return warning("cluster-clients", {
+    symptom: `a Redis Cluster client at ${address} was recently refused on a standalone port`,
+    cause:
+      "an unsharded node serves such clients on cluster-client-port and cluster-client-tls-port; " +
+      "point the client at that port of each node",
+    command: hasPort ? "redis-cli config get 'cluster-client-*'" : suggestion,
   });
 }
 

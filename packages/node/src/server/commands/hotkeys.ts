@@ -1,5 +1,6 @@
 /** HOTKEYS and its subcommands. */
 import { LEVEL_0_3 } from "../../engine/feature-level.ts";
+import { presentsCluster } from "./presentation.ts";
 import { joinSlots, SLOT_COUNT, SLOT_LAST, type SlotRanges } from "../../engine/shards/slots.ts";
 import { container } from "../../engine/commands/builders.ts";
 import { edge } from "./edge-command.ts";
@@ -29,8 +30,8 @@ const NUMBERS = [
   { word: "SAMPLE", max: SAMPLE_RATIO_MAX, error: "ERR SAMPLE ratio must be positive" },
 ] as const;
 
-/** Returns the options of HOTKEYS START, or the error of Redis 8.6. */
-function parseStartOptions(argv: Argv, ownership: SlotOwnership): HotKeysOptions | string {
+/** Returns the options of HOTKEYS START, or the error of Redis 8.6. `ownership` is null on a standalone port. */
+function parseStartOptions(argv: Argv, ownership: SlotOwnership | null): HotKeysOptions | string {
   if (argv.count < FIRST_METRIC || !argv.isWord(2, "METRICS")) {
     return "ERR METRICS parameter is required";
   }
@@ -50,7 +51,7 @@ function parseStartOptions(argv: Argv, ownership: SlotOwnership): HotKeysOptions
       continue;
     }
     if (!argv.isWord(at, "SLOTS")) return "ERR syntax error";
-    if (!ownership.isSharded) return "ERR SLOTS parameter cannot be used in non-cluster mode";
+    if (ownership === null) return "ERR SLOTS parameter cannot be used in non-cluster mode";
     if (slots !== null) return "ERR SLOTS parameter already specified";
     const parsed = parseSlots(argv, at + 1, ownership);
     if (typeof parsed === "string") return parsed;
@@ -133,10 +134,11 @@ const hotkeysStart: EdgeCommand = edge("hotkeys|start", "server", {
     "METRICS <metrics: count:integer [CPU] [NET]> [COUNT k:integer] " +
     "[DURATION seconds:integer] [SAMPLE ratio:integer] [SLOTS <slots: count:integer " +
     "slot:integer...>]",
-  run({ argv, reply, server }) {
+  run({ argv, reply, server, client }) {
     const { hotKeys } = server.watch;
     if (hotKeys.isActive) return reply.error("ERR hotkey tracking session already in progress");
-    const options = parseStartOptions(argv, server.shards.slots);
+    const isCluster = presentsCluster({ server, client });
+    const options = parseStartOptions(argv, isCluster ? server.shards.slots : null);
     if (typeof options === "string") return reply.error(options);
     hotKeys.start(options);
     reply.ok();
@@ -221,7 +223,7 @@ const hotkeysHelp: EdgeCommand = helpCommand(
     "    * COUNT: report the top <k> keys, at most 64 (default: 10).",
     "    * DURATION: stop after this time (default: run until STOP).",
     "    * SAMPLE: count one request in <ratio> (default: 1).",
-    "    * SLOTS: count only keys of these slots, in a sharded cluster (default: all).",
+    "    * SLOTS: count only keys of these slots, in cluster mode (default: all).",
     "STOP",
     "    Stop measuring and keep the results.",
     "GET",

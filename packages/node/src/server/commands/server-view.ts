@@ -3,7 +3,9 @@ import type { AccessService } from "../../security/authorization/access-service.
 import type { AtRestView } from "../../security/encryption-at-rest/at-rest-view.ts";
 import type { AuditView } from "../../security/audit/audit-log-view.ts";
 import type { CheckupView } from "./checkup-view.ts";
-import type { ReplicaView } from "../../cluster/replica/replica-view.ts";
+import type { ClientPorts } from "../../cluster/transport/codec/hello.ts";
+import type { MisdirectedClients } from "../monitoring/misdirected-clients.ts";
+import type { MemberView, ReplicaView } from "../../cluster/replica/replica-view.ts";
 import type { Consistency } from "../../engine/commands/arguments/consistency-levels.ts";
 import type { ClientView } from "../../security/client/client-view.ts";
 import type { OtherNodes } from "../pubsub/other-nodes.ts";
@@ -69,6 +71,11 @@ export interface ServerView {
   /** Without a plaintext port, `client-announce` is the TLS address, including any port mapping. */
   readonly hasPlaintextPort: boolean;
   readonly hasSentinelPort: boolean;
+  /** The setting `announce-cluster-mode`. */
+  readonly announcesClusterMode: boolean;
+  /** The ports for cluster clients of a member, by default of this node. */
+  clusterPortsOf(member?: Pick<MemberView, "name" | "isSelf">): ClientPorts;
+  readonly misdirectedClients: MisdirectedClients;
   /** Ferrite's own version. */
   readonly ferriteVersion: string;
   /** The version that INFO and HELLO announce. */

@@ -214,7 +214,7 @@ export class SubscriptionQuery {
     if (question.length < HEAD_BYTES || kind === undefined) return Buffer.alloc(0);
     const names = readNames(question, HEAD_BYTES);
     if (question[0] === ASKS_COUNTS) {
-      const counts = names.map((name) => this.#subscriptions.countForPeers(kind, name));
+      const counts = names.map((name) => this.#subscriptions.count(kind, name));
       return Buffer.concat(counts.map(number));
     }
     // Another version may allow longer patterns than this one.

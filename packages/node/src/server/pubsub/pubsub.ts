@@ -307,6 +307,11 @@ export class PubSub implements MessageReceiver, MessageListener {
     );
   }
 
+  /** Returns the number of subscribers of each name on this node. */
+  ownCounts(kind: SubscriptionKind, names: readonly string[]): readonly number[] {
+    return names.map((name) => this.#subscriptions.count(kind, name));
+  }
+
   /** Returns the number of distinct subscribed names of a kind on this node. */
   size(kind: SubscriptionKind): number {
     return this.#subscriptions.size(kind);

@@ -202,14 +202,6 @@ class MessageBuffer {
   }
 }
 
-/**
- * Whether only its own node counts this subscriber in PUBSUB NUMSUB and SHARDNUMSUB, as in Redis Cluster. Programs on
- * ioredis's `Cluster`, such as Socket.IO's adapter, add up the counts of all nodes.
- */
-export function isCountedLocally(subscriber: Pick<ClientView, "name">): boolean {
-  return subscriber.name.startsWith("ioredis-cluster(");
-}
-
 export const KINDS: readonly SubscriptionKind[] = ["channel", "pattern", "shard"];
 
 /** A channel or pattern with its subscribers. */
@@ -219,8 +211,6 @@ export interface SubscriptionTarget {
   /** Null unless this is a pattern. */
   readonly glob: Glob | null;
   readonly clients: Set<ClientView>;
-  /** How many of the clients only this node counts. */
-  localCount: number;
   /** The encoded message prefix for RESP2 and RESP3; null until first needed. */
   readonly heads: (Buffer | null)[];
 }
@@ -231,7 +221,6 @@ class OwnSubscriptions implements ClientSubscriptions {
   readonly shard: NameSet = new NameSet();
   /** When the first of them began. */
   sinceMs = 0;
-  isCountedLocally = false;
 
   get isEmpty(): boolean {
     return this.channel.size + this.pattern.size + this.shard.size === 0;
@@ -260,18 +249,16 @@ export class Subscriptions {
     let found = listened.get(name);
     if (found === undefined) {
       const glob = kind === "pattern" ? new Glob(Buffer.from(name, "latin1")) : null;
-      found = { kind, name, glob, clients: new Set(), localCount: 0, heads: [null, null] };
+      found = { kind, name, glob, clients: new Set(), heads: [null, null] };
       listened.set(name, found);
     }
     let own = this.#ofClients.get(client);
     if (own === undefined) {
       own = new OwnSubscriptions();
       own.sinceMs = nowMs;
-      own.isCountedLocally = isCountedLocally(client);
       this.#ofClients.set(client, own);
       client.subscriptions = own;
     }
-    if (own.isCountedLocally && !found.clients.has(client)) found.localCount++;
     found.clients.add(client);
     own[kind].add(name);
   }
@@ -344,16 +331,9 @@ export class Subscriptions {
     return this.#listened[kind].get(name)?.clients.size ?? 0;
   }
 
-  /** The count that another node adds to its reply to PUBSUB NUMSUB. */
-  countForPeers(kind: SubscriptionKind, name: string): number {
-    const found = this.#listened[kind].get(name);
-    return found === undefined ? 0 : found.clients.size - found.localCount;
-  }
-
   #forget(client: ClientView, kind: SubscriptionKind, name: string): void {
     const found = this.#listened[kind].get(name);
     if (found?.clients.delete(client) !== true) return;
-    if (this.#ofClients.get(client)?.isCountedLocally === true) found.localCount--;
     if (found.clients.size === 0) this.#listened[kind].delete(name);
   }
 }

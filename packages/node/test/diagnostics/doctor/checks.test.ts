@@ -34,6 +34,14 @@ describe("the read consistency checks", () => {
   });
 });
 
+it("the doctor names a cluster client that was refused on a standalone port, and the port to open", () => {
+  const node = running({}, { misdirectedClient: "10.0.0.7:50000" });
+  const result = found(serviceChecks(node), "cluster-clients");
+  expect([result.state, result.symptom]).toEqual(["warning", expect.stringContaining("10.0.0.7")]);
+  expect(result.command).toContain("cluster-client-port");
+  expect(serviceChecks(running()).map(({ check }) => check)).not.toContain("cluster-clients");
+});
+
 function found(results: readonly CheckResult[], check: string): CheckResult {
   const result = results.find((each) => each.check === check);
   if (result === undefined) throw new Error(`nothing was said of ${check}`);

@@ -187,20 +187,21 @@ it("a node drops an old batch of messages that arrives after a newer one, but ac
   expect(await listening.reply()).toBe(message("c", "again"));
 });
 
-it("PUBSUB NUMSUB includes the subscriber connection of an ioredis Cluster client only when it runs on the node that holds that connection", async () => {
+it("PUBSUB counts only the node's own subscriptions in cluster mode, whatever a subscriber is called", async () => {
   const nodes = await startNodes(2);
-  const counts = (): Promise<string[]> =>
+  const counts = (...words: string[]): Promise<string[]> =>
     Promise.all(
-      nodes.map(async ({ client }) => (await client.ask("PUBSUB", "NUMSUB", "c")).slice(-3, -2)),
+      nodes.map(async ({ client }) => (await client.ask("PUBSUB", ...words)).slice(-3, -2)),
     );
   await subscriber(nodes[0], "SUBSCRIBE", "c");
   const ioredis = await subscriber(nodes[0], "CLIENT", "SETNAME", "ioredis-cluster(subscriber)");
   await ioredis.ask("SUBSCRIBE", "c");
-  await ioredis.ask("SUBSCRIBE", "c");
-  expect(await counts()).toEqual(["2", "1"]);
+  await subscriber(nodes[1], "PSUBSCRIBE", "x*");
+  expect(await counts("NUMSUB", "c")).toEqual(["2", "2"]);
+  for (const { test } of nodes) test.change({ announcesClusterMode: true });
+  expect(await counts("NUMSUB", "c")).toEqual(["2", "0"]);
+  expect(await counts("NUMPAT")).toEqual(["0", "1"]);
   expect(await nodes[1].client.ask("PUBLISH", "c", "hi")).toBe(":2\r\n");
-  ioredis.destroy();
-  await expect.poll(counts).toEqual(["1", "1"]);
 });
 
 it("PUBSUB counts the subscriptions of all nodes", async () => {

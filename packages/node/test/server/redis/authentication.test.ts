@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { WAITING_INPUT_BYTES_MAX } from "../../../src/server/redis/client/client-turns.ts";
 import { request } from "./support/raw-client.ts";
-import { startTestServer } from "./support/test-server.ts";
+import { CLUSTER_MODE, startTestServer } from "./support/test-server.ts";
 import { until } from "./support/until.ts";
 
 const config = { requirepass: "secret" };
@@ -279,7 +279,7 @@ describe("users", () => {
   });
 
   it("get CLUSTERDOWN from a node with stale ACL state, except for FERRITE.STATUS and CLUSTER INFO", async () => {
-    const test = await startTestServer();
+    const test = await startTestServer(CLUSTER_MODE);
     const client = await test.connect();
     test.access.state.refusal = "CLUSTERDOWN no contact";
     expect(await client.ask("GET", "a")).toBe("-CLUSTERDOWN no contact\r\n");

@@ -70,10 +70,7 @@ const GOLDEN: readonly (readonly [string, string])[] = [
     "MIGRATE h 1 k 0 1",
     "-ERR unknown command 'MIGRATE': `ferrite export` and `ferrite import` take keys from one server to another\r\n",
   ],
-  [
-    "cluster Meet h 1",
-    "-ERR unknown subcommand 'Meet': members are changed by `FERRITE.MEMBER`, and leaders by `FERRITE.LEADER`\r\n",
-  ],
+  ["cluster Meet h 1", "-ERR This instance has cluster support disabled\r\n"],
   ["GETT a b c", "-ERR unknown command 'GETT', with args beginning with: 'a' 'b' 'c' \r\n"],
 ];
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { startTestServer } from "./support/test-server.ts";
+import { CLUSTER_MODE, startTestServer } from "./support/test-server.ts";
 
 const OTHER = {
   id: "0b000000-0000-4000-8000-00000000000b",
@@ -36,14 +36,21 @@ describe("ROLE", () => {
 
 describe("Redis Cluster commands", () => {
   it("READONLY, READWRITE and ASKING, which cluster clients send routinely, reply OK", async () => {
-    const client = await (await startTestServer()).connect();
+    const client = await (await startTestServer(CLUSTER_MODE)).connect();
     for (const word of ["READONLY", "READWRITE", "ASKING"]) {
       expect(await client.ask(word)).toBe("+OK\r\n");
     }
   });
 
+  it("name the alternative to a subcommand that only Redis has", async () => {
+    const client = await (await startTestServer(CLUSTER_MODE)).connect();
+    expect(await client.ask("cluster", "Meet", "h", "1")).toBe(
+      "-ERR unknown subcommand 'Meet': members are changed by `FERRITE.MEMBER`, and leaders by `FERRITE.LEADER`\r\n",
+    );
+  });
+
   it("compute the same hash slots as Redis (CLUSTER KEYSLOT)", async () => {
-    const client = await (await startTestServer()).connect();
+    const client = await (await startTestServer(CLUSTER_MODE)).connect();
     // The expected slots were recorded from redis-server.
     const slots = {
       foo: 12182,
@@ -63,7 +70,7 @@ describe("Redis Cluster commands", () => {
   });
 
   it("list the followers as the leader's replicas (CLUSTER REPLICAS)", async () => {
-    const test = await startTestServer();
+    const test = await startTestServer(CLUSTER_MODE);
     const client = await test.connect();
     test.replica.extraMembers = [OTHER];
     const line = await client.ask("CLUSTER", "REPLICAS", OWN_TOOL_ID);

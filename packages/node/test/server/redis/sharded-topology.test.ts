@@ -74,11 +74,6 @@ describe("In a sharded cluster", () => {
     expect(await ask(`CLUSTER REPLICAS ${B3}`)).toMatch(/not a master/);
   });
 
-  it("even a client library that probes for Redis Cluster, such as rueidis, gets the cluster topology", async () => {
-    await ask("CLIENT SETINFO LIB-NAME rueidis");
-    expect(await ask("CLUSTER SHARDS")).toContain(B2);
-  });
-
   it("CLUSTER SHARDS includes the TLS port", async () => {
     expect(await ask("CLUSTER SHARDS")).toContain(
       `slots :8192 :16383 nodes id ${B2} port :7012 tls-port :8012 ip host endpoint host ` +

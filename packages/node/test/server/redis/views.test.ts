@@ -10,7 +10,7 @@ import type { MemberView } from "../../../src/cluster/replica/replica-view.ts";
 import { FERRITE_VERSION } from "../../../src/engine/commands/ferrite-version.ts";
 import packageManifest from "../../../package.json" with { type: "json" };
 import { infoOf } from "./support/info-fields.ts";
-import { startTestServer } from "./support/test-server.ts";
+import { CLUSTER_MODE, startTestServer } from "./support/test-server.ts";
 import type { TestServer } from "./support/test-server.ts";
 
 const OTHER: MemberView = {
@@ -254,7 +254,7 @@ describe("INFO", () => {
 
 describe("CLUSTER", () => {
   it("INFO reports the state `ok` while writes are accepted, and `fail` otherwise", async () => {
-    const test = await startTestServer();
+    const test = await startTestServer(CLUSTER_MODE);
     const client = await test.connect();
     const text = await client.ask("CLUSTER", "INFO");
     expect(text).toContain(
@@ -265,7 +265,7 @@ describe("CLUSTER", () => {
   });
 
   it("NODES, MYID, SLOTS and SHARDS describe one master with all slots", async () => {
-    const test = await startTestServer();
+    const test = await startTestServer(CLUSTER_MODE);
     test.replica.extraMembers = [OTHER];
     const client = await test.connect();
     expect(await client.ask("CLUSTER", "MYID")).toBe(`$40\r\n${OWN_TOOL_ID}\r\n`);
@@ -285,7 +285,7 @@ describe("CLUSTER", () => {
   });
 
   it("NODES, SLOTS and SHARDS write IPv6 addresses without brackets, and SLOTS gives a node's metadata as a map in RESP3", async () => {
-    const test = await startTestServer();
+    const test = await startTestServer(CLUSTER_MODE);
     test.replica.extraMembers = [{ ...OTHER, clientAddress: "[::1]:6479" }];
     const client = await test.connect();
     await client.ask("HELLO", "3");
@@ -301,7 +301,7 @@ describe("CLUSTER", () => {
     ["suspected", "slave,fail?"],
     ["failed", "slave,fail"],
   ] as const)("NODES flags a member that is %s as %s", async (health, flags) => {
-    const test = await startTestServer();
+    const test = await startTestServer(CLUSTER_MODE);
     test.replica.extraMembers = [OTHER];
     test.replica.liveness = livenessOf(health);
     const text = await (await test.connect()).ask("CLUSTER", "NODES");
@@ -461,7 +461,7 @@ describe("HELP", () => {
   it.each(["CLIENT", "CONFIG", "CLUSTER"])(
     "of %s lists only sub-commands that exist",
     async (name) => {
-      const test = await startTestServer();
+      const test = await startTestServer(CLUSTER_MODE);
       const client = await test.connect();
       const text = await client.ask(name, "HELP");
       expect(text).toContain(

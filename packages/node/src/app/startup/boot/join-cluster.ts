@@ -116,6 +116,7 @@ export async function joinCluster(node: LocalNode, hooks: JoinHooks): Promise<Cl
       clientAnnounce: config.clientAnnounce,
       tlsAddress: tlsAddressOf(config),
       sentinelPorts: { plain: config.sentinelPort, tls: config.sentinelTlsPort },
+      clusterPorts: { plain: config.clusterClientPort, tls: config.clusterClientTlsPort },
       location: () => ({
         region: settings.current().region,
         zone: settings.current().availabilityZone,

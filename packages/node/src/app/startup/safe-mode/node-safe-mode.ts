@@ -66,8 +66,14 @@ async function listenWithNotice(
     tls: credentials && { accept: (socket) => accept(socket, credentials) },
     accept: (socket) => accept(socket, null),
   });
-  // A closed Sentinel port makes clients ask another node.
-  await listeners.open({ ...config, sentinelPort: null, sentinelTlsPort: null });
+  // A closed Sentinel or cluster port makes clients ask another node.
+  await listeners.open({
+    ...config,
+    sentinelPort: null,
+    sentinelTlsPort: null,
+    clusterClientPort: null,
+    clusterClientTlsPort: null,
+  });
   return async () => {
     listeners.close();
     for (const socket of sockets) socket.destroy();

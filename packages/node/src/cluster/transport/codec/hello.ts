@@ -36,8 +36,8 @@ const VERSION_LENGTH_MAX = 100;
 const FEATURE_LEVEL_SAID_MAX = 0xffff;
 const MAGIC = 0x52524546;
 
-/** Null means that the node has no such port. */
-export interface SentinelPorts {
+/** The ports of a node for one kind of client. Null means that the node has no such port. */
+export interface ClientPorts {
   readonly plain: number | null;
   readonly tls: number | null;
 }
@@ -54,6 +54,10 @@ const name = z
 const address = z.string().max(ADDRESS_LENGTH_MAX);
 const locationName = z.string().refine(isLocationName, "not a region or zone");
 const optionalPort = z.int().min(1).max(0xffff).nullable();
+const clientPortsSchema: z.ZodType<ClientPorts> = z.object({
+  plain: optionalPort,
+  tls: optionalPort,
+});
 
 const memberSchema: z.ZodType<Member> = z.strictObject({
   id: uuid,
@@ -126,7 +130,9 @@ const helloSchema = z
     /** The host:port of the TLS client listener, or null if there is none. */
     tlsAddress: address.nullable().default(null),
     /** Absent in versions without Sentinel ports. */
-    sentinelPorts: z.object({ plain: optionalPort, tls: optionalPort }).optional(),
+    sentinelPorts: clientPortsSchema.optional(),
+    /** Absent in versions without cluster ports. */
+    clusterPorts: clientPortsSchema.optional(),
     /** Absent in versions without regions. */
     location: z.object({ region: locationName, zone: locationName }).optional(),
     /** The node's probe datagram endpoint, or null. A node that has one supports the probe key frame. */

@@ -22,6 +22,7 @@ import { LEVEL_0_2 } from "../../../engine/feature-level.ts";
 import { joinSlots, SLOT_LAST } from "../../../engine/shards/slots.ts";
 import { proposeShardChange } from "../ferrite/shard.ts";
 import { quotedArgument } from "../../../engine/commands/registry/refusal.ts";
+import { onlyInClusterMode } from "./standalone-refusals.ts";
 import { toolNodeId } from "./topology.ts";
 
 const SYNTAX = "ERR syntax error: expected SLOTSRANGE start end [start end ...] NODE node-id";
@@ -75,22 +76,21 @@ const FACTS = { group: "cluster", since: "3.0.0", categories: ["connection"] } a
 
 const asking: EdgeCommand = edge("asking", FACTS, {
   summary: "Signals that the next command follows an ASK redirect",
-  differs:
-    "has no effect and always returns `OK`, because slots move atomically and no `ASK` is ever sent",
+  differs: "has no effect, because slots move atomically and no `ASK` is ever sent",
   flags: ["fast"],
   run: ({ reply }) => reply.ok(),
 });
 
 const readonly: EdgeCommand = edge("readonly", FACTS, {
   summary: "Allows reads from a replica",
-  differs: "has no effect and always returns `OK`, because every node serves all keys of its shard",
+  differs: "has no effect, because every node serves all keys of its shard",
   flags: ["loading", "stale", "fast"],
   run: ({ reply }) => reply.ok(),
 });
 
 const readwrite: EdgeCommand = edge("readwrite", FACTS, {
   summary: "Reverts READONLY for the connection",
-  differs: "has no effect and always returns `OK`, because every node serves all keys of its shard",
+  differs: "has no effect, because every node serves all keys of its shard",
   flags: ["loading", "stale", "fast"],
   run: ({ reply }) => reply.ok(),
 });
@@ -116,7 +116,7 @@ const clusterHelp: EdgeCommand = helpCommand("cluster", { group: "cluster", sinc
   "    Return information about slot range mappings and the nodes associated with them.",
 ]);
 
-/** CLUSTER: the topology for cluster clients and tools, also without shards (see ../presentation.ts). */
+/** CLUSTER: the topology for cluster clients and tools, on the ports that serve them (see ../presentation.ts). */
 const cluster: ContainerCommand = container("cluster", "cluster", {
   summary: "A container for commands that describe the cluster",
   since: "3.0.0",
@@ -132,7 +132,10 @@ const cluster: ContainerCommand = container("cluster", "cluster", {
     clusterShards,
     clusterSlaves,
     clusterSlots,
-  ],
+  ].map(onlyInClusterMode),
 });
 
-export const clusterCommands: readonly CommandSpec[] = [asking, cluster, readonly, readwrite];
+export const clusterCommands: readonly CommandSpec[] = [
+  cluster,
+  ...[asking, readonly, readwrite].map(onlyInClusterMode),
+];

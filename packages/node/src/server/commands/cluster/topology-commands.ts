@@ -4,7 +4,6 @@ import { countSlots, slotOf, formatSlots } from "../../../engine/shards/slots.ts
 import { splitAddress } from "../../../engine/commands/arguments/host-and-port.ts";
 import { edge, type EdgeContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
-import { unlessProbing } from "../presentation.ts";
 import { toolNodeId, listShards, type ListedNode, type ListedShard } from "./topology.ts";
 import { replyValue, type ReplyFields, type ReplyValue } from "../replies.ts";
 import type { MemberHealth } from "../../../cluster/replica/members/liveness-view.ts";
@@ -69,10 +68,10 @@ export const clusterInfo: EdgeCommand = edge("cluster|info", FACTS, {
     "`cluster_state` says whether this node's shard accepts writes; an unsharded cluster is " +
     "reported as one shard that owns every slot",
   tips: ["nondeterministic_output"],
-  run: unlessProbing((context) => {
+  run: (context) => {
     const lines = infoLines(context).map(([name, value]) => `${name}:${value}\r\n`);
     context.reply.verbatim("txt", lines.join(""));
-  }),
+  },
 });
 
 function infoLines(context: EdgeContext): readonly (readonly [string, string | number])[] {
@@ -119,12 +118,12 @@ export const clusterNodes: EdgeCommand = edge("cluster|nodes", FACTS, {
   differs: "a shard's leader is the master of its slots, and the other members are its replicas",
   complexity: "O(N) where N is the number of nodes",
   tips: ["nondeterministic_output"],
-  run: unlessProbing((context) => {
+  run: (context) => {
     const lines = listShards(context).flatMap((shard) =>
       shard.nodes.map((node) => `${nodeLine(node, shard)}\n`),
     );
     context.reply.verbatim("txt", lines.join(""));
-  }),
+  },
 });
 
 export const clusterReplicas: EdgeCommand = edge("cluster|replicas", "cluster", {
@@ -156,13 +155,13 @@ export const clusterShards: EdgeCommand = edge("cluster|shards", FACTS, {
   complexity: "O(N) where N is the number of nodes",
   since: "7.0.0",
   tips: ["nondeterministic_output"],
-  run: unlessProbing((context) => {
+  run: (context) => {
     const shards = listShards(context).map(({ slots, nodes, masterId }) => ({
       slots: slots.flat(),
       nodes: nodes.map((node) => shardNode(node, node.id === masterId)),
     }));
     replyValue(context.reply, shards);
-  }),
+  },
 });
 
 function shardNode(node: ListedNode, isMaster: boolean): ReplyValue {
@@ -196,7 +195,7 @@ export const clusterSlots: EdgeCommand = edge("cluster|slots", FACTS, {
   tips: ["nondeterministic_output"],
   deprecatedSince: "7.0.0",
   replacedBy: "`CLUSTER SHARDS`",
-  run: unlessProbing((context) => {
+  run: (context) => {
     const { reply } = context;
     const rows = listShards(context).flatMap(({ slots, nodes, masterId }) => {
       const master = nodes.find(({ id }) => id === masterId);
@@ -210,7 +209,7 @@ export const clusterSlots: EdgeCommand = edge("cluster|slots", FACTS, {
       reply,
       sorted.map(({ first, last, nodes }) => [first, last, ...nodes.map(slotNode)]),
     );
-  }),
+  },
 });
 
 function slotNode(node: ListedNode): ReplyValue {

@@ -1,8 +1,13 @@
 /** The nodes and slots as the CLUSTER commands list them. An unsharded cluster is one shard that owns every slot. */
-import { announcedMembers } from "../../../engine/membership/regions.ts";
+import type { MemberView } from "../../../cluster/replica/replica-view.ts";
 import type { SlotOwnership, ShardRecord } from "../../../engine/shards/shard-state.ts";
 import { ALL_SLOTS, SLOT_COUNT, type SlotRanges } from "../../../engine/shards/slots.ts";
-import type { EdgeContext } from "../edge-command.ts";
+import {
+  announcesClusterPorts,
+  clusterAddress,
+  presentedMembers,
+  type Parties,
+} from "../presentation.ts";
 import { UNWATCHED, type MemberLiveness } from "../../../cluster/replica/members/liveness-view.ts";
 import type { ServerView } from "../server-view.ts";
 import { addressFor } from "../../../cluster/shards/shards-view.ts";
@@ -44,10 +49,10 @@ export interface ListedShard {
 /** A record is replaced whenever it changes, so this cache cannot go stale. */
 const slotsByRecord = new WeakMap<ShardRecord, ReadonlyMap<number, SlotRanges>>();
 
-export function listShards({ server, client }: EdgeContext): readonly ListedShard[] {
+export function listShards({ server, client }: Parties): readonly ListedShard[] {
   const { replica, shards } = server;
   const { record } = shards.slots;
-  if (record === null) return [unsharded(server, client.tls !== null)];
+  if (record === null) return [unsharded({ server, client })];
   const slots = slotsByShard(shards.slots, record);
   return record.map.shards.flatMap(({ id }): ListedShard[] => {
     const { term, isInContact, nodes } = shards.statusOf(id);
@@ -78,26 +83,40 @@ export function memberTlsAddress(server: ServerView, memberId: string): string |
   return server.replica.membership.all().find(({ id }) => id === memberId)?.tlsAddress ?? null;
 }
 
-function unsharded(server: ServerView, isTls: boolean): ListedShard {
+function unsharded(parties: Parties): ListedShard {
+  const { server, client } = parties;
   const { replica } = server;
-  const nodes = announcedMembers(replica.members()).map(
-    ({ id, clientAddress, isSelf, connected, matchIndex, location }): ListedNode => {
-      const tlsAddress = memberTlsAddress(server, id);
-      return {
-        id,
-        address: addressFor({ clientAddress, tlsAddress }, isTls),
-        clientAddress,
-        tlsAddress,
-        isSelf,
-        isConnected: connected,
-        liveness: replica.liveness.of(id),
-        offset: matchIndex ?? replica.commitIndex(),
-        zone: location?.zone ?? "",
-      };
-    },
-  );
-  const masterId = replica.leaderId();
+  const members = presentedMembers(parties);
+  const nodes = members.map((member): ListedNode => {
+    const { id, isSelf, connected, matchIndex, location } = member;
+    const addresses = addressesOf(parties, member);
+    return {
+      id,
+      address: addressFor(addresses, client.tls !== null),
+      ...addresses,
+      isSelf,
+      isConnected: connected,
+      liveness: replica.liveness.of(id),
+      offset: matchIndex ?? replica.commitIndex(),
+      zone: location?.zone ?? "",
+    };
+  });
+  const masterId = members.find(({ isLeader }) => isLeader)?.id ?? null;
   return { epoch: replica.term(), slots: ALL_SLOTS, masterId, isInContact: true, nodes };
+}
+
+/** As on the data ports, the TLS address of a member without a plaintext port is its `clientAddress`. */
+function addressesOf(
+  parties: Parties,
+  member: MemberView,
+): Pick<ListedNode, "clientAddress" | "tlsAddress"> {
+  const { id, clientAddress } = member;
+  if (!announcesClusterPorts(parties))
+    return { clientAddress, tlsAddress: memberTlsAddress(parties.server, id) };
+  return {
+    clientAddress: clusterAddress(parties, member, "plain") ?? clientAddress,
+    tlsAddress: clusterAddress(parties, member, "tls"),
+  };
 }
 
 function slotsByShard(slots: SlotOwnership, record: ShardRecord): ReadonlyMap<number, SlotRanges> {

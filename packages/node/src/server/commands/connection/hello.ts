@@ -1,4 +1,4 @@
-import { presentedRole } from "../presentation.ts";
+import { presentedMode, presentedRole } from "../presentation.ts";
 import { edge, type LaterContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
@@ -77,16 +77,18 @@ function greet(
   if (name !== null) client.name = name;
   client.protocol = version;
   const zone = server.settings.get("availability-zone") ?? "";
-  const isSentinel = client.sentinel !== null;
+  const mode = presentedMode({ server, client });
   const role = presentedRole({ server, client }) === "replica" ? "replica" : "master";
   replyValue(reply, {
     server: "redis",
     version: server.redisVersion,
     proto: version,
     id: client.id,
-    mode: isSentinel ? "sentinel" : server.shards.isSharded ? "cluster" : "standalone",
-    role: isSentinel ? undefined : role,
+    mode,
+    role: mode === "sentinel" ? undefined : role,
     modules: [],
     availability_zone: zone === "" ? undefined : zone,
+    // The CLI reads this if its user may not run FERRITE.STATUS.
+    ferrite_sharded: mode === "cluster" && !server.shards.isSharded ? "no" : undefined,
   });
 }

@@ -5,6 +5,7 @@ import type { Argv } from "../../../engine/resp/argv.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
 import { container } from "../../../engine/commands/builders.ts";
 import { edge, type EdgeContext } from "../edge-command.ts";
+import { presentsCluster } from "../presentation.ts";
 import type {
   ContainerCommand,
   EdgeCommand,
@@ -82,9 +83,8 @@ const pubsubShardchannels: EdgeCommand = edge("pubsub|shardchannels", FACTS, {
   runInScript: (context) => channelsInScript(context, "shard"),
 });
 
-const COUNTS_DIFFER: string =
-  "outside scripts and transactions, only its own node counts a subscriber of ioredis's " +
-  "`Cluster`, as in Redis Cluster";
+const COUNTS_DIFFER =
+  "counts only the node's own subscriptions in cluster mode, as in Redis Cluster";
 
 const pubsubNumsub: EdgeCommand = edge("pubsub|numsub", FACTS, {
   summary:
@@ -118,6 +118,9 @@ function runNumsub(context: EdgeContext, kind: SubscriptionKind): void {
       reply.integer(counts[index]);
     }
   };
+  // Cluster clients, such as Socket.IO's adapter, add up the counts of all nodes.
+  if (presentsCluster(context))
+    return replyCounts(context.reply, server.pubsub.ownCounts(kind, names));
   if (context.answersNow) return replyCounts(context.reply, server.pubsub.counts(kind, names));
   const answer = context.answerLater();
   server.pubsub.everywhere.counts(kind, names, (counts) =>
@@ -138,10 +141,12 @@ const pubsubShardnumsub: EdgeCommand = edge("pubsub|shardnumsub", FACTS, {
 
 const pubsubNumpat: EdgeCommand = edge("pubsub|numpat", FACTS, {
   summary: "Returns the number of subscribed patterns on all nodes",
+  differs: COUNTS_DIFFER,
   complexity: "O(N) where N is the number of patterns",
   flags: ["pubsub", "loading", "stale"],
   run: (context) => {
     const { pubsub } = context.server;
+    if (presentsCluster(context)) return context.reply.integer(pubsub.size("pattern"));
     if (context.answersNow) return context.reply.integer(pubsub.names("pattern", null)!.length);
     const answer = context.answerLater();
     pubsub.everywhere.names("pattern", null, (names) =>

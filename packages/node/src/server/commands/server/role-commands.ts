@@ -1,16 +1,15 @@
 /** ROLE, REPLICAOF and its older name SLAVEOF. */
 import { edge, type EdgeContext } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
-import { presentedRole } from "../presentation.ts";
-import { announcedMembers } from "../../../engine/membership/regions.ts";
+import { presentedMembers, presentedRole } from "../presentation.ts";
 import { splitAddress } from "../../../engine/commands/arguments/host-and-port.ts";
 import { replyValue } from "../replies.ts";
 
 export const role: EdgeCommand = edge("role", "server", {
   summary: "Returns the replication role of this node and its peers",
   differs:
-    "every node is a master without replicas; with shards or a Sentinel port, followers are " +
-    "replicas of their leader. Offsets are positions in the log",
+    "every node is a master without replicas; on a cluster port, and with shards or a Sentinel port, " +
+    "followers are replicas of their leader. Offsets are positions in the log",
   since: "2.8.12",
   flags: ["noscript", "loading", "stale", "fast"],
   categories: ["admin", "dangerous"],
@@ -20,7 +19,7 @@ export const role: EdgeCommand = edge("role", "server", {
       return replyValue(reply, ["sentinel", [client.sentinel.masterName]]);
     const { replica } = server;
     const presented = presentedRole({ server, client });
-    const members = presented === "standalone" ? [] : announcedMembers(replica.members());
+    const members = presented === "standalone" ? [] : presentedMembers({ server, client });
     if (presented !== "replica") {
       const others = members.filter(({ isSelf, connected }) => !isSelf && connected);
       const replicas = others.map(({ clientAddress, matchIndex }) => {

@@ -17,7 +17,7 @@ import type { CommandTable } from "../../../engine/commands/registry/table.ts";
 import type { DocumentIndexes } from "../../../search/document-index/document-indexes.ts";
 import type { ElementIndex } from "../../../search/vector-set-index/element-index.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
-import type { ReplicaView } from "../../../cluster/replica/replica-view.ts";
+import type { MemberView, ReplicaView } from "../../../cluster/replica/replica-view.ts";
 import { relayWithoutPeers, type PubSubTransport } from "../../pubsub/peer-questions.ts";
 import { PubSub, KeyspaceEvents } from "../../pubsub/pubsub.ts";
 import type { Readiness } from "../../../cluster/replica/readiness.ts";
@@ -39,6 +39,8 @@ import { TurnQueue } from "../../../platform/os/turn-queue.ts";
 import { LogLimiter } from "../../../platform/logging/log-limiter.ts";
 import type { ServerLogger } from "../../../platform/logging/server-logger.ts";
 import { WatchedKeys } from "../transaction.ts";
+import type { ClientPorts } from "../../../cluster/transport/codec/hello.ts";
+import { MisdirectedClients } from "../../monitoring/misdirected-clients.ts";
 import { ClientPause } from "../../monitoring/client-pause.ts";
 import { CommandWatch } from "../../monitoring/command-watch.ts";
 import { TlsStatistics } from "../../monitoring/tls-statistics.ts";
@@ -125,6 +127,8 @@ export interface HostOptions extends Pick<
   readonly messages?: PubSubTransport;
   /** Absent: no other member has a Sentinel port. */
   readonly sentinelPortOf?: SentinelPortOf;
+  /** The cluster ports that the member of this name has announced. Absent: no other member has any. */
+  readonly peerClusterPorts?: (name: string) => ClientPorts | undefined;
 
   /** Runs a callback after the current event loop iteration. The default uses `setImmediate`. */
   readonly defer?: (run: () => void) => void;
@@ -160,6 +164,7 @@ export abstract class ConnectionHost implements ServerView {
 
   readonly table: CommandTable;
   readonly sentinel: Sentinel;
+  readonly misdirectedClients: MisdirectedClients;
   readonly writePath: WritePath;
   readonly elements: ElementIndex | null;
   readonly documents: DocumentIndexes | null;
@@ -196,6 +201,7 @@ export abstract class ConnectionHost implements ServerView {
   readonly randomBytes: (count: number) => Buffer;
   #config: NodeConfig;
   readonly #logLimiter = new LogLimiter(LOG_INTERVAL_MS);
+  readonly #peerClusterPorts: HostOptions["peerClusterPorts"];
   #hasLoggedTls = false;
   #lastMicroseconds = 0;
   peakMemoryBytes = 0;
@@ -317,6 +323,8 @@ export abstract class ConnectionHost implements ServerView {
     this.decoderLimits.bulkBytesMax = options.config.protoMaxBulkBytes;
     this.tcpPort = options.config.port ?? options.config.tlsPort ?? 0;
 
+    this.#peerClusterPorts = options.peerClusterPorts;
+    this.misdirectedClients = new MisdirectedClients(this.logger, () => this.nowMs());
     const { sentinelPortOf = () => null } = options;
     this.sentinel = new Sentinel(this, sentinelPortOf, () => this.closeSockets());
     this.audited = new Set([
@@ -348,6 +356,7 @@ export abstract class ConnectionHost implements ServerView {
     this.tracking.end(connection);
     this.watch.monitors.delete(connection);
     this.pause.left(connection);
+    this.misdirectedClients.left(connection);
   }
 
   /** Reports a TLS handshake on a plaintext port. Logs only once, so that a port scanner cannot fill the log. */
@@ -369,6 +378,16 @@ export abstract class ConnectionHost implements ServerView {
 
   get hasSentinelPort(): boolean {
     return (this.#config.sentinelPort ?? this.#config.sentinelTlsPort) !== null;
+  }
+
+  get announcesClusterMode(): boolean {
+    return this.#config.announcesClusterMode;
+  }
+
+  clusterPortsOf(member?: Pick<MemberView, "name" | "isSelf">): ClientPorts {
+    const { clusterClientPort: plain, clusterClientTlsPort: tls } = this.#config;
+    if (member === undefined || member.isSelf) return { plain, tls };
+    return this.#peerClusterPorts?.(member.name) ?? { plain: null, tls: null };
   }
 
   get redisVersion(): string {

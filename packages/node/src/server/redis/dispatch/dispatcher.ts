@@ -59,6 +59,7 @@ import { TransactionHandler, type DispatchParts } from "./transaction-handler.ts
 import { SHARED, slotOfRequest } from "../../../engine/commands/registry/request-slot.ts";
 import { SHARED_IN_TRANSACTION } from "../../../engine/state-machine/slot-check.ts";
 import { SlotRouter } from "./slot-routing.ts";
+import { unsupportedClusterRefusal } from "../../commands/cluster/standalone-refusals.ts";
 import { takeScript } from "./script-handler.ts";
 
 export class Dispatcher {
@@ -331,7 +332,8 @@ export class Dispatcher {
     }
     if (looksLikeTls(buffer, start, end)) return TLS_HANDSHAKE;
     if (client.mustUseTls) return this.#refusePlaintext();
-    return this.#reject(table.resolve(argv), argv, table.refusal(argv));
+    const refusal = unsupportedClusterRefusal({ server: client.host, client }, argv);
+    return this.#reject(table.resolve(argv), argv, refusal ?? table.refusal(argv));
   }
 
   #submit(command: WriteCommand, argv: Argv, buffer: Buffer, start: number, end: number): number {

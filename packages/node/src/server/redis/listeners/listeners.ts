@@ -1,4 +1,4 @@
-/** Opens the plaintext, TLS and Sentinel ports and the Unix socket, either all or none. */
+/** Opens the plaintext, TLS, Sentinel and cluster ports and the Unix socket, either all or none. */
 import { createServer, type Socket, type AddressInfo, type Server } from "node:net";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import { ServerError } from "../errors.ts";
@@ -220,9 +220,11 @@ export class Listeners {
     try {
       const addresses = await this.#listen(config, config.port, false);
       await this.#listen(config, config.sentinelPort, false);
+      await this.#listen(config, config.clusterClientPort, false);
       if (this.#parts.tls !== null && config.tlsPort !== null) {
         this.tlsAddresses = await this.#listen(config, config.tlsPort, true);
         await this.#listen(config, config.sentinelTlsPort, true);
+        await this.#listen(config, config.clusterClientTlsPort, true);
       }
       await this.#listenOnPath(config);
       return addresses;

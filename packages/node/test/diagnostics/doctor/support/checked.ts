@@ -38,6 +38,7 @@ export function running(
     clockOffsetMs: 0,
     answersRefusal: null,
     externalSentinels: 0,
+    misdirectedClient: null,
     nowMs: 1_700_000_000_000,
     ...live,
   };

@@ -11,7 +11,10 @@ import type { LiveCredentials } from "../../../../src/platform/tls/live-credenti
 import type { NodeConfig } from "../../../../src/config/node-config.ts";
 import type { EarlyLogins } from "../../../../src/security/authorization/early-logins.ts";
 import { Readiness } from "../../../../src/cluster/replica/readiness.ts";
-import type { ServerClock } from "../../../../src/server/redis/client/connection-host.ts";
+import type {
+  HostOptions,
+  ServerClock,
+} from "../../../../src/server/redis/client/connection-host.ts";
 import type { SettingsView } from "../../../../src/config/settings-view.ts";
 import type { PubSubTransport } from "../../../../src/server/pubsub/peer-questions.ts";
 import type { ConnectionLimits } from "../../../../src/server/redis/limits.ts";
@@ -39,7 +42,11 @@ export interface TestServerOptions {
   readonly messages?: PubSubTransport;
   readonly shards?: ShardsView;
   readonly nextClientId?: () => number;
+  readonly peerClusterPorts?: HostOptions["peerClusterPorts"];
 }
+
+/** Makes the data port serve the commands of Redis Cluster. */
+export const CLUSTER_MODE: TestServerOptions = { config: { announcesClusterMode: true } };
 
 export class ManualClock implements ServerClock {
   time = 1_700_000_000_000;
@@ -151,6 +158,7 @@ export async function openTestServer(options: TestServerOptions = {}): Promise<T
     logger: collectingLogger(warnings),
     limits: options.limits ?? {},
     staticReads: options.staticReads ?? true,
+    peerClusterPorts: options.peerClusterPorts ?? (() => undefined),
     ...(options.certificates === undefined ? {} : { certificates: options.certificates }),
     ...(elements === undefined ? {} : { elements }),
     ...(options.messages === undefined ? {} : { messages: options.messages }),
@@ -312,6 +320,9 @@ export function testConfig(overrides: Partial<NodeConfig> = {}): NodeConfig {
     maxClientsReserved: 5,
     idleTimeoutSeconds: 0,
     cutOffClientTimeoutMs: 0,
+    clusterClientPort: null,
+    clusterClientTlsPort: null,
+    announcesClusterMode: false,
     sentinelPort: null,
     sentinelTlsPort: null,
     sentinelMasterName: "mymaster",

@@ -2,6 +2,7 @@
 import { container } from "../../../../engine/commands/builders.ts";
 import { edge } from "../../edge-command.ts";
 import type { ContainerCommand, EdgeCommand } from "../../../../engine/commands/command.ts";
+import { presentsCluster } from "../../presentation.ts";
 import { configSet } from "./config-set.ts";
 import { replyValue, answerLater, okOrError, mapOf } from "../../replies.ts";
 import { helpCommand } from "../../../../engine/commands/registry/help.ts";
@@ -14,10 +15,17 @@ const configGet: EdgeCommand = edge("config|get", "server", {
   flags: ["admin", "noscript", "loading", "stale"],
   syntax: "parameter...",
   history: [["7.0.0", "Accepts multiple patterns."]],
-  run: ({ argv, reply, server }) => {
+  run: ({ argv, reply, server, client }) => {
     const patterns: string[] = [];
     for (let index = 2; index < argv.count; index++) patterns.push(argv.utf8(index));
-    replyValue(reply, mapOf(server.settings.match(patterns)));
+    const isCluster = presentsCluster({ server, client });
+    const pairs = server.settings
+      .match(patterns)
+      .map(
+        ([name, value]) =>
+          [name, isCluster && name.toLowerCase() === "cluster-enabled" ? "yes" : value] as const,
+      );
+    replyValue(reply, mapOf(pairs));
   },
 });
 

@@ -2,19 +2,16 @@
  * INFO replication. While Redis replicas follow the cluster, the offsets are those of their stream. Otherwise they are log positions,
  * which tools only subtract.
  */
-import { announcedMembers } from "../../../../engine/membership/regions.ts";
-import type { PresentedRole } from "../../presentation.ts";
-import type { ReplicaView } from "../../../../cluster/replica/replica-view.ts";
-import type { ServerView } from "../../server-view.ts";
+import { presentedMembers, presentedRole, type Parties } from "../../presentation.ts";
+import type { MemberView, ReplicaView } from "../../../../cluster/replica/replica-view.ts";
 import { splitAddress } from "../../../../engine/commands/arguments/host-and-port.ts";
 import { toolNodeId } from "../../cluster/topology.ts";
 import type { InfoLine } from "./printed-section.ts";
 
-export function replicationLines(
-  { replica }: ServerView,
-  role: PresentedRole,
-): readonly InfoLine[] {
-  const members = role === "standalone" ? [] : announcedMembers(replica.members());
+export function replicationLines(parties: Parties): readonly InfoLine[] {
+  const { replica } = parties.server;
+  const role = presentedRole(parties);
+  const members = role === "standalone" ? [] : presentedMembers(parties);
   const { stream, backlogBytes, backlogBytesMax, replicas, skipped } = replica.source.facts();
   const last = stream?.offset ?? replica.lastIndex();
   const first = stream === null ? replica.firstIndex() : last - backlogBytes + 1;
@@ -29,7 +26,9 @@ export function replicationLines(
     silentMs: 0,
   }));
   return [
-    ...(role === "replica" ? replicaLines(replica, offsetOf) : [["role", "master"] as const]),
+    ...(role === "replica"
+      ? replicaLines(replica, members, offsetOf)
+      : [["role", "master"] as const]),
     ["connected_slaves", followers.length + replicas.length],
     ...[...followers, ...replicas].map(
       ({ host, port, state, offset, silentMs }, number): InfoLine => [
@@ -55,9 +54,10 @@ export function replicationLines(
 
 function replicaLines(
   replica: ReplicaView,
+  members: readonly MemberView[],
   offsetOf: (index: number) => number,
 ): readonly InfoLine[] {
-  const leader = replica.members().find((member) => member.isLeader);
+  const leader = members.find((member) => member.isLeader);
   const { host, port } = splitAddress(leader?.clientAddress ?? "");
   const silenceMs = replica.leaderSilenceMs();
   const silenceSeconds = Number.isFinite(silenceMs) ? Math.floor(silenceMs / 1000) : -1;

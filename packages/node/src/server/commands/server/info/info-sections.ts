@@ -1,6 +1,6 @@
 /** The sections of INFO in Redis's order. Ferrite's own sections come just before Keyspace. */
 import { BUILT_IN_MODULES } from "../../built-in-modules.ts";
-import type { PresentedRole } from "../../presentation.ts";
+import { presentsCluster, type Parties } from "../../presentation.ts";
 import type { ServerView } from "../../server-view.ts";
 import { keyspaceLines, tieringLines } from "./info-keyspace.ts";
 import type { Format, InfoLine } from "./printed-section.ts";
@@ -135,22 +135,21 @@ export interface InfoSection<Source = ServerView> extends Format {
   readonly lines: (source: Source) => readonly InfoLine[];
 }
 
-export function infoSections(role: PresentedRole): readonly InfoSection[] {
+export function infoSections(parties: Parties): readonly InfoSection[] {
   return [
-    section("Server", serverLines),
+    section("Server", () => serverLines(parties)),
     section("Clients", clientLines),
     section("Memory", memoryLines),
     section("Persistence", persistenceLines),
     section("Stats", statisticsLines),
-    section("Replication", (server) => replicationLines(server, role)),
+    section("Replication", () => replicationLines(parties)),
     section("CPU", processorLines),
     section("Hotkeys", hotKeysLines),
     section("Modules", moduleLines),
     { ...section("Commandstats", commandLines), isDefault: false },
     { ...section("Errorstats", errorLines), encoding: "latin1" },
     { ...section("Latencystats", latencyLines), isDefault: false },
-    // Without shards, clients must not look for slots and redirections.
-    section("Cluster", ({ shards }) => [["cluster_enabled", Number(shards.isSharded)]]),
+    section("Cluster", () => [["cluster_enabled", Number(presentsCluster(parties))]]),
     section("Raft", raftLines),
     section("Tiering", tieringLines),
     section("Security", securityLines),

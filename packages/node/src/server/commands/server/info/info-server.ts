@@ -1,15 +1,13 @@
 /** INFO server */
-import type { ServerView } from "../../server-view.ts";
+import { clusterPortOf, presentedMode, type Parties } from "../../presentation.ts";
 import type { InfoLine } from "./printed-section.ts";
 
 const SECONDS_PER_DAY = 86_400;
 /** Redis' LRU clock: seconds in 24 bits. */
 const LRU_CLOCK_MASK = 0xffffff;
 
-export function serverLines(
-  server: ServerView,
-  mode: string = server.shards.isSharded ? "cluster" : "standalone",
-): readonly InfoLine[] {
+export function serverLines(parties: Parties): readonly InfoLine[] {
+  const { server } = parties;
   const nowMs = server.nowMs();
   const uptimeSeconds = Math.max(0, Math.floor((nowMs - server.startedAtMs) / 1000));
   const facts = server.process;
@@ -18,7 +16,7 @@ export function serverLines(
     ["redis_git_sha1", "00000000"],
     ["redis_git_dirty", 0],
     ["redis_build_id", "0"],
-    ["redis_mode", mode],
+    ["redis_mode", presentedMode(parties)],
     ["os", facts.operatingSystem],
     ["arch_bits", facts.architectureBits],
     ["monotonic_clock", "POSIX clock_gettime"],
@@ -26,7 +24,7 @@ export function serverLines(
     ["process_id", facts.processId],
     ["process_supervised", "no"],
     ["run_id", server.runId],
-    ["tcp_port", server.tcpPort],
+    ["tcp_port", clusterPortOf(parties) ?? server.tcpPort],
     ["server_time_usec", server.nowMicroseconds()],
     ["uptime_in_seconds", uptimeSeconds],
     ["uptime_in_days", Math.floor(uptimeSeconds / SECONDS_PER_DAY)],

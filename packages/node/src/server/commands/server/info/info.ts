@@ -2,7 +2,7 @@
 import { NameSet } from "../../../../engine/commands/registry/name-map.ts";
 import { edge, type EdgeContext } from "../../edge-command.ts";
 import type { EdgeCommand, ScriptContext } from "../../../../engine/commands/command.ts";
-import { presentedRole } from "../../presentation.ts";
+import type { Parties } from "../../presentation.ts";
 import { infoSections, section, type InfoSection } from "./info-sections.ts";
 import { PrintedSection } from "./printed-section.ts";
 import type { SentinelView } from "../../../../security/client/client-view.ts";
@@ -10,9 +10,9 @@ import { serverLines } from "./info-server.ts";
 import { REDIS_VERSION } from "../../../../engine/commands/redis-version.ts";
 import { databaseLines } from "./info-keyspace.ts";
 
-export function sentinelSections(sentinel: SentinelView): readonly InfoSection[] {
+function sentinelSections(parties: Parties, sentinel: SentinelView): readonly InfoSection[] {
   return [
-    section("Server", (server) => serverLines(server, "sentinel")),
+    section("Server", () => serverLines(parties)),
     section("Sentinel", () => [
       ["sentinel_masters", 1],
       ["sentinel_tilt", 0],
@@ -55,7 +55,7 @@ export const info: EdgeCommand = edge("info", "server", {
   run: (context) => {
     const { sentinel } = context.client;
     const sections =
-      sentinel === null ? infoSections(presentedRole(context)) : sentinelSections(sentinel);
+      sentinel === null ? infoSections(context) : sentinelSections(context, sentinel);
     answer(context, sections, context.server);
   },
   runInScript: (context) => answer(context, SECTIONS_IN_SCRIPTS, context),

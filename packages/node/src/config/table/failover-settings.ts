@@ -1,6 +1,6 @@
-/** The settings of the Sentinel ports. */
+/** The settings of the ports for clients that fail over by themselves: Sentinel clients and cluster clients. */
 import { isNodeName, listenPort, nodeName } from "../kinds/network-kinds.ts";
-import { accept, refuse, type ValueKind } from "../kinds/value-kinds.ts";
+import { accept, refuse, yesNo, type ValueKind } from "../kinds/value-kinds.ts";
 import { settingGroup } from "./setting.ts";
 
 const anyPort = listenPort("none", "0");
@@ -21,7 +21,32 @@ const masterName: ValueKind<string> = {
       : refuse("argument must be a name of letters, digits, '.', '_' and '-'"),
 };
 
-export const SENTINEL_SETTINGS = settingGroup("clients", {
+export const FAILOVER_SETTINGS = settingGroup("clients", {
+  clusterClientPort: {
+    name: "cluster-client-port",
+    kind: fixedPort,
+    defaultText: "0",
+    about:
+      "TCP port on which an unsharded node presents itself as a Redis Cluster of one shard, " +
+      "usually 7379. It listens on the addresses of `bind`, and sends clients to this port of " +
+      "the other nodes, on the hosts of their `client-announce`.",
+  },
+  clusterClientTlsPort: {
+    name: "cluster-client-tls-port",
+    kind: fixedPort,
+    defaultText: "0",
+    about:
+      "TLS port for Redis Cluster clients, usually 7380. It is like `cluster-client-port`, with " +
+      "the addresses and certificates of `tls-port`.",
+  },
+  announcesClusterMode: {
+    name: "announce-cluster-mode",
+    kind: yesNo,
+    defaultText: "no",
+    about:
+      "Makes an unsharded node present itself as a Redis Cluster of one shard on `port`, " +
+      "`tls-port` and `unixsocket` too, so that it has no standalone port. Set the same value on every node.",
+  },
   sentinelPort: {
     name: "sentinel-port",
     kind: fixedPort,
