@@ -60,6 +60,8 @@ export const COMMON_FAULTS: readonly string[] = [
 /** Rare faults. Disk faults need a healthy cluster and affect one disk at a time. */
 export const RARE_FAULTS: readonly string[] = [
   "wiped disk",
+  "reverted disk",
+  "older copy found",
   "lost syncs",
   "power cut after lost syncs",
   "bit flip in log",

@@ -26,3 +26,4 @@ export {
   readSafeModeNotice,
   requestInSafeMode,
 } from "./app/startup/safe-mode/operator-requests.ts";
+export type { RepairErrorCode } from "./cluster/disk-repair/errors.ts";

@@ -180,3 +180,9 @@ export function decodePayload(
   return payload;
 }
 export { readEventClasses } from "./engine/commands/key-event.ts";
+export {
+  DiskHistory,
+  HISTORY_REPORT_MS,
+  withStart,
+  type StoredHistory,
+} from "./cluster/transport/disk-history.ts";

@@ -3,9 +3,7 @@ import { invariant } from "./errors.ts";
 import type { RaftState } from "./state.ts";
 import type { AppendRequest, AppendResponse, Heartbeat, Index, NodeId } from "./types.ts";
 
-const ENTRIES_LOST =
-  "the leader relies on entries that this node does not have any more: its disk has lost them, " +
-  "or an older copy of it was put back. Start it with an empty data directory";
+const ENTRIES_LOST = "the leader relies on entries that this node does not have any more";
 
 /** Handles an append from the current leader, and responds unless it only advances the commit index. Returns true if accepted. */
 export function acceptAppend(state: RaftState, request: AppendRequest): boolean {

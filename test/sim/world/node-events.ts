@@ -70,6 +70,7 @@ export function nodeEvents(
       tracer.line(`${node.label} does not start: ${error.message}`);
       if (!parts().faults.givenUp(node)) failed(node, error);
     },
+    olderCopyFound: (node) => parts().faults.olderCopyFound(node),
     evicted: () => parts().faults.count("keys evicted"),
     leaseSuspended: () => parts().faults.count("lease holder suspended"),
     readsLog: (purpose) => parts().faults.count(`log read again ${purpose}`),

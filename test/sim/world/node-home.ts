@@ -2,7 +2,7 @@
  * A simulated node's disk and the identity that is tied to it. A new disk gives a new node id under the same name
  * (O05).
  */
-import type { Genesis, Member } from "@ferrite/node/simulation";
+import type { Genesis, Member, StoredHistory } from "@ferrite/node/simulation";
 import { quarantineAll, type RepairPaths } from "@ferrite/storage";
 import { NodeAtRest } from "./at-rest/node-at-rest.ts";
 import type { Canary } from "./canary.ts";
@@ -21,6 +21,10 @@ export interface NodeHomeOptions {
   readonly newId?: () => string;
 }
 
+export interface DiskCopy {
+  readonly restore: (isOlder?: boolean) => void;
+}
+
 export const DATA_DIRECTORY = "data";
 const SEGMENT_BYTES = 32 * 1024;
 
@@ -31,6 +35,10 @@ export class NodeHome {
   label: string;
   disk: VirtualDisk;
   atRest: NodeAtRest;
+  /** It stands for a file on the disk. */
+  history: StoredHistory | null = null;
+  /** The disk was reverted, and the node has not taken a new ID yet. */
+  isOlderCopy = false;
   #disks = 1;
 
   constructor(options: NodeHomeOptions) {
@@ -62,6 +70,19 @@ export class NodeHome {
     this.#moveIn();
   }
 
+  /** Copies the disk. The result puts that copy in place, and may be called once while the node is down. */
+  copyDisk(): DiskCopy {
+    const [disk, { history, isOlderCopy }] = [this.disk.copy(), this];
+    const restore = (isOlder = true): void => {
+      this.disk.revertTo(disk);
+      this.history = history;
+      this.isOlderCopy = isOlder || isOlderCopy;
+      // The invariants treat it as another node, whose term and log may be lower.
+      this.label = `${this.member.name}.${++this.#disks}`;
+    };
+    return { restore };
+  }
+
   /** O07: a node that has lost its vote quarantines all its files and continues under a new id. */
   renew(): void {
     quarantineAll(this.disk, this.places, [`${DATA_DIRECTORY}/keyring`]);
@@ -72,6 +93,8 @@ export class NodeHome {
     const { newId } = this.#options;
     if (newId === undefined) throw new Error(`${this.label} cannot get a new id`);
     this.member = { ...this.member, id: newId() };
+    this.history = null;
+    this.isOlderCopy = false;
     this.#disks++;
     this.label = `${this.member.name}.${this.#disks}`;
     this.atRest = this.#newAtRest();

@@ -46,6 +46,8 @@ export interface SimNodeEvents {
   ended(node: SimNode): void;
   /** The node has a new id, with a new disk or the same one. */
   identityChanged?(node: SimNode): void;
+  /** A peer has revealed that the disk is an older copy, and the process has ended. */
+  olderCopyFound?(node: SimNode): void;
   /** The node cannot repair its disk, and needs an operator. */
   givenUp?(node: SimNode, error: Error): void;
   /** The node has applied the end of a membership change. */

@@ -4,7 +4,9 @@
  * "life" is one process, from start to exit.
  */
 import {
+  DiskHistory,
   FEATURE_LEVEL_MAX,
+  withStart,
   initialConfiguration,
   sha1,
   type Member,
@@ -23,7 +25,7 @@ import type { ClientEvents, VirtualStream } from "./edge/virtual-stream.ts";
 import { MachineClock } from "./life-clock.ts";
 import { startMembership } from "./membership/node-membership.ts";
 import { Mirror } from "./mirror.ts";
-import { DATA_DIRECTORY, NodeHome } from "./node-home.ts";
+import { DATA_DIRECTORY, NodeHome, type DiskCopy } from "./node-home.ts";
 import { isDamage, isDiskFault, nextIncarnation, ObservedMachine } from "./node-life.ts";
 import { loadState, newReplica, newTicker, openNodeDisk, replicaLimits } from "./node-replica.ts";
 import type { Prng } from "./prng.ts";
@@ -163,6 +165,19 @@ export class SimNode {
     this.#options.events.identityChanged?.(this);
   }
 
+  copyDisk(): DiskCopy {
+    return this.#home.copyDisk();
+  }
+
+  /** The latest state of a peer's disk that this node has stored. */
+  markOf({ member }: SimNode): { readonly token: string; readonly keptIndex: number } | undefined {
+    return this.#home.history?.seen.find(({ nodeId }) => nodeId === member.id);
+  }
+
+  get isOlderCopy(): boolean {
+    return this.#home.isOlderCopy;
+  }
+
   /** Starts the node from its disk. It stays down after a disk fault, such as a full disk. */
   start(): void {
     try {
@@ -192,6 +207,7 @@ export class SimNode {
     }
     this.cold.open(schedule, (error) => this.#failed(error));
     const incarnation = nextIncarnation(this.disk, DATA_DIRECTORY);
+    this.#home.history = withStart(this.#home.history, { incarnation, token: String(life) });
     this.#isRepairing = opened.isRepairing;
     const machine = this.#newMachine(life);
     if (opened.snapshot === null) this.#options.restore?.(machine);
@@ -306,6 +322,10 @@ export class SimNode {
     const heard = ticker.events(replica);
     network.attach(this.member.id, {
       timeMs: () => replica.logicalNowMs(),
+      history: new DiskHistory(this.member.id, replica.core, this.#home.history!, (next) => {
+        this.#home.history = next;
+      }),
+      onOlderCopy: (evidence) => this.#foundOlderCopy(evidence),
       events: {
         onPayload: (from, payload, timeMs) =>
           this.#gate(life, () => heard.onPayload(from, payload, timeMs)),
@@ -428,6 +448,14 @@ export class SimNode {
     } else {
       this.#heldBack.push(() => this.#gate(life, run));
     }
+  }
+
+  /** The process ends, and the next one has a new ID. A false alarm fails the run. */
+  #foundOlderCopy(evidence: string): void {
+    const { events } = this.#options;
+    if (!this.isOlderCopy) return events.failed(this, new Error(`a peer has seen ${evidence}`));
+    this.killProcess();
+    events.olderCopyFound?.(this);
   }
 
   /** A disk fault ends the process, as in production. Any other error fails the run. */

@@ -254,6 +254,12 @@ export class VirtualDisk implements FileSystem {
     return copy;
   }
 
+  /** Takes over the files of a copy. */
+  revertTo(copy: VirtualDisk): void {
+    this.#names = copy.#names;
+    this.#durableNames = copy.#durableNames;
+  }
+
   #reserveSpace(growthBytes: number, path: string): void {
     if (!this.#isFull || growthBytes <= 0) return;
     if (growthBytes > this.#freedBytes) throw systemError("ENOSPC", path);

@@ -2,8 +2,19 @@
  * A network that drops, delays, duplicates and reorders messages, and can be cut per direction. Payloads are really
  * encoded and decoded, so every simulation tests the codec.
  */
-import { BatchReader, decodePayload, encodePayload, FrameWriter } from "@ferrite/node/simulation";
-import type { PeerPayload, Transport, TransportEvents } from "@ferrite/node/simulation";
+import {
+  BatchReader,
+  decodePayload,
+  encodePayload,
+  FrameWriter,
+  HISTORY_REPORT_MS,
+} from "@ferrite/node/simulation";
+import type {
+  DiskHistory,
+  PeerPayload,
+  Transport,
+  TransportEvents,
+} from "@ferrite/node/simulation";
 import { Violation } from "../invariants/observer.ts";
 import { PoisoningPool } from "./poisoning-pool.ts";
 import type { Prng } from "./prng.ts";
@@ -30,6 +41,10 @@ export const CALM_NETWORK: NetworkFaults = {
 interface Endpoint {
   readonly events: TransportEvents;
   readonly timeMs: () => number;
+  /** Absent until Raft runs. */
+  readonly history?: DiskHistory;
+  /** A peer has revealed that the node's disk is an older copy. The node is detached before this is called. */
+  readonly onOlderCopy?: (evidence: string) => void;
 }
 
 /**
@@ -58,6 +73,12 @@ class Lane {
   breaks = 0;
   /** The arrival time of the newest message. */
   arrivesAtMs = 0;
+  /** The processes that have last exchanged hellos, and when. */
+  greeted: {
+    readonly sender: Endpoint;
+    readonly receiver: Endpoint;
+    readonly atMs: number;
+  } | null = null;
 }
 
 export class VirtualNetwork {
@@ -235,10 +256,35 @@ export class VirtualNetwork {
 
   #deliver(from: string, to: string, bytes: Buffer, sentAtMs: number): void {
     const receiver = this.#endpoints.get(to);
-    if (receiver === undefined || !this.mayLink(from, to)) return;
+    if (receiver === undefined || !this.mayLink(from, to) || !this.greet(from, to)) return;
     const payload = decodePayload(bytes, { from, to }, this.poolOf(to));
     this.onDeliver(from, to, payload, bytes);
     receiver.events.onPayload(from, payload, sentAtMs);
+  }
+
+  /** Compares the disks' histories before the first payload between two processes, and then periodically. Returns false if that ends one. */
+  greet(from: string, to: string): boolean {
+    const [sender, receiver] = [this.#endpoints.get(from), this.#endpoints.get(to)!];
+    if (sender?.history === undefined || receiver.history === undefined) return true;
+    const lane = this.#lane(from, to);
+    const atMs = this.#scheduler.nowMs;
+    const { greeted } = lane;
+    const isKnown = greeted?.sender === sender && greeted.receiver === receiver;
+    if (isKnown && atMs - greeted.atMs < HISTORY_REPORT_MS) return true;
+    lane.greeted = { sender, receiver, atMs };
+    return this.#takeHello(to, from) && this.#takeHello(from, to);
+  }
+
+  #takeHello(id: string, peerId: string): boolean {
+    const endpoint = this.#endpoints.get(id)!;
+    const evidence = endpoint.history!.observe(
+      peerId,
+      this.#endpoints.get(peerId)!.history!.report(),
+    );
+    if (evidence === null) return true;
+    this.detach(id);
+    endpoint.onOlderCopy!(evidence);
+    return false;
   }
 
   #latencyMs(): number {

@@ -1,6 +1,6 @@
 /** Runs one node until it is asked to stop, stops by itself, or loses its parent process. */
 import { pause, listenForStop } from "../stop-signal.ts";
-import type { NodeHandle, StartErrorCode } from "@ferrite/node";
+import type { NodeHandle, StartErrorCode, RepairErrorCode } from "@ferrite/node";
 import { changedSettings, type NodeConfig } from "@ferrite/node/config";
 import { type Logger, multistream } from "pino";
 import { createLogger, standardDestination } from "@ferrite/node/logging";
@@ -29,7 +29,6 @@ export async function runNode(options: RunOptions, world: World): Promise<number
   for (;;) {
     const status = await runOnce(options, logger, world);
     if (status !== "restart") return status;
-    logger.warn("restarting the node for the promotion of the standby");
   }
 }
 
@@ -122,7 +121,10 @@ async function serve(
   const reason = await Promise.race([ended, parentAsks, ...ends]);
   if (typeof reason !== "string") {
     // The channel to a supervising parent ends with the node, so the parent must start a new process.
-    if (!supervised && isPromoted(reason.error)) return "restart";
+    if (!supervised && needsRestart(reason.error)) {
+      logger.warn({ reason: reason.error?.message }, "restarting the node");
+      return "restart";
+    }
     if (supervised) notifyIfRemoved(world.process, reason.error);
     return reportEnd(reason.error, logger);
   }
@@ -145,8 +147,13 @@ async function stop(node: NodeHandle, timeoutMs: number, logger: Logger): Promis
   return 1;
 }
 
-function isPromoted(error: Error | null): boolean {
-  return error !== null && "code" in error && error.code === ("PROMOTED" satisfies StartErrorCode);
+/** The next start finishes a promotion, or gives the node a new ID. */
+function needsRestart(error: Error | null): boolean {
+  const codes: unknown[] = ["PROMOTED", "OLDER_COPY"] satisfies (
+    | StartErrorCode
+    | RepairErrorCode
+  )[];
+  return error !== null && "code" in error && codes.includes(error.code);
 }
 
 function reportEnd(error: Error | null, logger: Logger): number {

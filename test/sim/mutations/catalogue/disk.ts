@@ -136,4 +136,19 @@ export const disk: readonly Mutation[] = [
     ],
     hunts: [inFaults(60)],
   },
+  olderCopy("copy-before-a-start", "A start is recognized by its number alone", {
+    find: "(same !== undefined && same.token !== mark.token)",
+    replace: "false",
+  }),
+  olderCopy("copy-of-a-running-node", "Peers do not remember how far a node's log has come", {
+    find: "if (mark.keptIndex <= endIndex) return null;",
+    replace: "if (endIndex >= 0) return null;",
+  }),
 ];
+
+/** A defect that lets a node vote from an older copy of its disk. Its id names the scenario that catches it. */
+function olderCopy(id: string, title: string, patch: { find: string; replace: string }): Mutation {
+  const file = "packages/node/src/cluster/transport/disk-history.ts";
+  const source = "Raft requires that a voter keeps its votes and its log";
+  return { id, bugs: [], title, source, patches: [{ file, ...patch }], hunts: [inScenario(id, 4)] };
+}

@@ -9,6 +9,7 @@ import { followerLeaseScenarios } from "./follower-leases.ts";
 import { memberScenarios } from "./members.ts";
 import { messageScenarios } from "./messages.ts";
 import { leadershipScenarios } from "./leadership.ts";
+import { olderCopyScenarios } from "./older-copies.ts";
 import { readScenarios } from "./reads.ts";
 import type { Scenario } from "./scenario.ts";
 import { corruptValueScenarios } from "./corrupt-values.ts";
@@ -30,6 +31,7 @@ const ALL: readonly Scenario[] = [
   ...memberScenarios,
   ...messageScenarios,
   ...leadershipScenarios,
+  ...olderCopyScenarios,
   ...readScenarios,
   ...segmentScenarios,
   ...corruptValueScenarios,

@@ -1,5 +1,5 @@
 /**
- * Faults that lose or corrupt data: wiped disks, bit flips, misdirected writes and ignored syncs. Raft only preserves
+ * Faults that lose or corrupt data: wiped and reverted disks, bit flips, misdirected writes and ignored syncs. Raft only preserves
  * data that a majority holds, so one disk is affected at a time, and the next only after the cluster has recovered.
  * A disk that ignored syncs and then lost power has undetectably lost votes and acknowledged entries. No quorum can
  * tolerate that, so the operator replaces it.
@@ -68,6 +68,9 @@ export class DataLoss {
       case 2:
         this.#damage(node, "misdirected write", misdirectSector);
         break;
+      case 3:
+        this.#revert(node);
+        break;
       default:
         this.#damage(node, "bit flip", flipBit);
     }
@@ -77,6 +80,43 @@ export class DataLoss {
   givenUp(node: SimNode): void {
     this.#scene.count("damaged disk that needs an operator");
     this.#replace(node);
+  }
+
+  olderCopyFound(node: SimNode): void {
+    this.#scene.count("older copy found");
+    this.#scene.killed(node);
+    // The quarantine renames files, which is not the subject here.
+    node.replaceDisk();
+    this.#processes.startAgain(node, this.#scene.prng.pick(BACK_WITHIN_MS));
+  }
+
+  /** Copies the disk of a running node, and puts the copy back once every other node could know that it is old. */
+  #revert(node: SimNode): void {
+    const { scheduler, prng, nodes } = this.#scene;
+    const { member, disk } = node;
+    const copiedIndex = node.replica!.core.lastIndex();
+    const copy = node.copyDisk();
+    const copiedLife = node.life;
+    if (prng.chance(0.5)) this.#processes.crashOfProcess(node);
+    const knows = (other: SimNode): boolean => {
+      const mark = other.markOf(node);
+      return (
+        mark !== undefined && (mark.keptIndex > copiedIndex || Number(mark.token) > copiedLife)
+      );
+    };
+    const poll = (): void => {
+      if (this.#scene.isHealed || node.member !== member) return this.#pollRecovery();
+      if (!nodes.every((other) => other === node || knows(other)))
+        return scheduler.after(POLL_MS, poll);
+      this.#scene.count("reverted disk");
+      node.kill();
+      this.#scene.killed(node);
+      disk.isFull = false;
+      copy.restore();
+      this.#processes.startAgain(node, prng.pick(BACK_WITHIN_MS));
+      return this.#pollRecovery();
+    };
+    poll();
   }
 
   #wipe(node: SimNode): void {
@@ -139,7 +179,7 @@ export class DataLoss {
   /** Polls until the cluster has recovered from the fault. */
   #pollRecovery(): void {
     this.#scene.scheduler.after(POLL_MS, () => {
-      if (this.#options.isRecovered()) this.#affected = null;
+      if (this.#options.isRecovered() && !this.#affected!.isOlderCopy) this.#affected = null;
       else this.#pollRecovery();
     });
   }

@@ -207,6 +207,10 @@ export class Faults {
     return true;
   }
 
+  olderCopyFound(node: SimNode): void {
+    this.#dataLoss!.olderCopyFound(node);
+  }
+
   #strike(): void {
     const { nodes, prng } = this.scene;
     if (this.#dataLoss !== null && prng.chance(DATA_LOSS_RATE)) return this.#dataLoss.strike();

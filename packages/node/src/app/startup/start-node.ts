@@ -21,6 +21,7 @@ import { NodeShutdown, Parts } from "./shutdown/node-shutdown.ts";
 import { withinOpenFiles } from "./boot/client-limits.ts";
 import { Draining } from "./shutdown/draining.ts";
 import { wasRestored, checkRecoveredFits } from "./identity/genesis-file.ts";
+import { HistoryFile } from "./identity/history-file.ts";
 import { refuseHalfRecovered, loadIdentity, renewIdentity } from "./identity/identity.ts";
 import { checkListening } from "./listen-check.ts";
 import { liveReplicaView } from "./wiring/live-replica-view.ts";
@@ -164,6 +165,14 @@ async function assemble(
     dataDirectory: config.dataDir,
     nodeName: config.nodeName,
   });
+  const history = new HistoryFile({
+    fileSystem,
+    dataDirectory: config.dataDir,
+    nodeId: identity.id,
+    incarnation,
+    logger,
+  });
+  parts.add("disk history", () => history.close());
   reserveSpareSpace(fileSystem, config.dataDir);
   const table = createCommandTable();
   const newNames = namesForClients(table, config.renamedCommands ?? []);
@@ -178,6 +187,7 @@ async function assemble(
     certificates,
     identity: { ...identity, formerIds },
     incarnation,
+    history,
     table,
     draining,
     ending,

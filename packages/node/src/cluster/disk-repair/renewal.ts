@@ -1,5 +1,5 @@
 /**
- * Gives a node a new ID when its vote is unreadable, because it could otherwise vote twice in one term. The new ID has made no
+ * Gives a node a new ID when its vote is unreadable or its disk is an older copy, because it could otherwise vote twice in one term. The new ID has made no
  * promises. The node joins as a learner under its old name, catches up, and replaces its old ID in one membership change.
  *
  * A marker file, written first and removed last, makes this crash-safe. Nothing is deleted: the log, snapshots, votes and files encrypted
@@ -13,6 +13,7 @@ import {
   type RepairPaths,
 } from "@ferrite/storage";
 import type { Logger } from "pino";
+import { RepairError } from "./errors.ts";
 import { keyringPath } from "../../security/encryption-at-rest/keyring.ts";
 
 /** Enough to cover the magic bytes of an encrypted ("sealed") file. */
@@ -39,6 +40,25 @@ export function beginRenewal(fileSystem: FileSystem, dataDirectory: string, why:
   writeFileDurably(fileSystem, markerPath(dataDirectory), Buffer.from(`${why}\n`));
 }
 
+/** Returns the error with which a node stops when it finds that its disk is an older copy. */
+export function renewOlderCopy(
+  fileSystem: FileSystem,
+  config: { readonly dataDir: string; readonly repairDamagedDisk: boolean },
+  evidence: string,
+): RepairError {
+  const text = `${config.dataDir} is an older copy that may lack votes and acknowledged writes: ${evidence}`;
+  if (!config.repairDamagedDisk) {
+    const advice = "Put the newest copy back, or start with an empty data directory";
+    return new RepairError("OLDER_COPY_KEPT", `${text}. ${advice}`);
+  }
+  beginRenewal(fileSystem, config.dataDir, text);
+  return new RepairError(
+    "OLDER_COPY",
+    `${text}. The node restarts and copies the data from the other members. If they have no quorum without it, run ` +
+      "`ferrite recover --from-survivor` on the member with the newest disk",
+  );
+}
+
 /** Must be called at every start, before the identity is read. Returns the new identity, or null if no renewal was pending. */
 export function finishRenewal(
   fileSystem: FileSystem,
@@ -58,8 +78,8 @@ export function finishRenewal(
   fileSystem.syncDirectory(dataDirectory);
   node.logger.error(
     { id: renewed.identity.id, formerId: renewed.formerIds.at(-1) },
-    "this node rejoins its cluster with a new node ID because its vote record is unreadable. " +
-      "The corrupt files were renamed",
+    "this node rejoins its cluster with a new node ID because its disk lacks its latest vote. " +
+      "The former files were renamed",
   );
   return renewed;
 }

@@ -29,6 +29,7 @@ import { PeerError } from "./errors.ts";
 import { Formation } from "./bootstrap/formation.ts";
 import { GROUP_ID } from "./codec/frame.ts";
 import type { Hello, HintedMember, ClientPorts } from "./codec/hello.ts";
+import { HISTORY_REPORT_MS, type DiskHistory } from "./disk-history.ts";
 import { Introductions } from "./bootstrap/introductions.ts";
 import { FlushSchedule } from "./link/flush-schedule.ts";
 import type { Genesis, Member } from "../../engine/membership/member.ts";
@@ -55,6 +56,10 @@ export class PeerNetwork
   /** A member's report that this node was removed, or null. */
   #removedText: string | null = null;
   #cancelAsking: () => void = () => undefined;
+  #history: DiskHistory | null = null;
+  #onOlderCopy: (text: string) => void = () => undefined;
+  #isOlderCopy = false;
+  #cancelReports: () => void = () => undefined;
   readonly #flushes = new FlushSchedule(this.ports.clock);
   #standbys: readonly NodeId[] = [];
   #announce = this.options.announce ?? formatHostPort(this.options.listen);
@@ -103,6 +108,33 @@ export class PeerNetwork
   onRemoved(listener: (text: string) => void): void {
     this.#removedListeners.push(listener);
     if (this.#removedText !== null) listener(this.#removedText);
+  }
+
+  /** Compares the disks' histories from now on. Call it before Raft uses the links. After `onOlderCopy`, no payload flows. */
+  watchHistory(history: DiskHistory, onOlderCopy: (text: string) => void): void {
+    this.#history = history;
+    this.#onOlderCopy = onOlderCopy;
+    for (const { hello, isOpen, isAsking } of this.allLinks())
+      if (hello !== null && isOpen && !isAsking) this.#compareHistory(hello);
+    if (this.gate !== null) this.#reportHistory(history, -1);
+  }
+
+  #reportHistory(history: DiskHistory, reportedIndex: number): void {
+    if (this.isStopped) return;
+    const { keptIndex } = history.report();
+    if (keptIndex > reportedIndex) this.announceHello();
+    this.#cancelReports = this.services.clock.after(HISTORY_REPORT_MS, () =>
+      this.#reportHistory(history, keptIndex),
+    );
+  }
+
+  #compareHistory({ nodeId, name, history }: Hello): void {
+    const missing =
+      history === undefined ? null : (this.#history?.observe(nodeId, history) ?? null);
+    if (missing === null || this.#isOlderCopy) return;
+    this.#isOlderCopy = true;
+    this.isActive = false;
+    this.#onOlderCopy(`"${name}" has seen ${missing}`);
   }
 
   introduce(own: GossipIntroduction | null): void {
@@ -214,7 +246,7 @@ export class PeerNetwork
     if (this.formation.genesis === null) {
       throw new PeerError("outOfOrder", "A node cannot be active before its cluster is formed.");
     }
-    this.isActive = true;
+    this.isActive = !this.#isOlderCopy;
     this.announceHello();
     this.reportAllConnected();
   }
@@ -266,6 +298,7 @@ export class PeerNetwork
     this.#flushes.flushAll();
     this.isActive = false;
     this.#cancelAsking();
+    this.#cancelReports();
     this.formation.stop();
     this.shardLinks?.stop();
     await this.close();
@@ -334,6 +367,7 @@ export class PeerNetwork
       probes: this.#probes,
       members: this.#hintedMembers(),
       gossip: this.#ownIntroduction,
+      history: this.#history?.report(),
     };
   }
 
@@ -395,7 +429,9 @@ export class PeerNetwork
     for (const listener of this.#joinListeners) listener(request);
   }
 
-  heard({ nodeId: id, name, gossip, location = NOWHERE, clusterPorts }: Hello): void {
+  heard(hello: Hello): void {
+    const { nodeId: id, name, gossip, location = NOWHERE, clusterPorts } = hello;
+    this.#compareHistory(hello);
     this.#clusterPorts.set(name, clusterPorts);
     this.#locations.set(name, location);
     this.#introductions.observe({ id, name }, gossip);

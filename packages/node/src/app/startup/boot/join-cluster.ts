@@ -28,6 +28,7 @@ import {
   checkGenesisFits,
   type GenesisOwner,
 } from "../identity/genesis-file.ts";
+import type { HistoryFile } from "../identity/history-file.ts";
 import { refuseSuperseded } from "../identity/promotion-files.ts";
 import { attachShardLinks } from "../../../cluster/shards/links/tls-shard-links.ts";
 import type { FileSystem } from "@ferrite/storage";
@@ -60,6 +61,7 @@ export interface LocalNode {
   readonly identity: GenesisOwner;
   /** Increases at every start. */
   readonly incarnation: number;
+  readonly history: HistoryFile;
   readonly table: CommandTable;
   readonly draining: Draining;
   readonly ending: NodeShutdown;

@@ -9,7 +9,7 @@ import {
 import { randomBytes } from "node:crypto";
 import { getHeapStatistics } from "node:v8";
 import { promisify } from "node:util";
-import type { NodeId } from "@ferrite/raft";
+import { RaftError, type NodeId } from "@ferrite/raft";
 import type { NodeConfig } from "../../../config/node-config.ts";
 import { hasPeersOrSeeds } from "../../../config/founders.ts";
 import { PEER_FRAME_OVERHEAD_BYTES } from "../../../config/table/cluster-settings.ts";
@@ -19,6 +19,8 @@ import {
   type DamageFacts,
   type GroupDisk,
 } from "../../../cluster/disk-repair/group-disk.ts";
+import { renewOlderCopy } from "../../../cluster/disk-repair/renewal.ts";
+import { DiskHistory } from "../../../cluster/transport/disk-history.ts";
 import { repairPaths } from "../../../cluster/disk-repair/paths.ts";
 import {
   DEFAULT_REPLICA_LIMITS,
@@ -165,12 +167,16 @@ export async function openReplica(node: JoinedNode): Promise<RunningReplica> {
   const { genesis } = links;
   const access = accessPorts(node.table);
   const useCounting = { logFactor: config.lfuLogFactor, decayMinutes: config.lfuDecayMinutes };
+  const olderCopy = (evidence: string): Error => renewOlderCopy(fileSystem, config, evidence);
   const signals = new ReplicaSignals({
     logger,
     fileSystem,
     dataDirectory: config.dataDir,
     monotonicMs: () => performance.now(),
-    onFailed: (error) => node.ending.fail(error),
+    onFailed: (error) => {
+      const lacksEntries = error instanceof RaftError && error.code === "acknowledgedEntriesLost";
+      node.ending.fail(lacksEntries ? olderCopy(error.message) : error);
+    },
   });
   const failStop = new FailStop((error) => signals.failed(error));
   let serving: { readonly machine: StateMachine };
@@ -278,6 +284,14 @@ export async function openReplica(node: JoinedNode): Promise<RunningReplica> {
       verifyCold: (segment) => cold.verify(segment),
     },
     start() {
+      const file = node.history;
+      links.network.watchHistory(
+        new DiskHistory(node.identity.id, replica.core, file.initial, (next) => file.save(next)),
+        (evidence) =>
+          failStop.run(() => {
+            throw olderCopy(evidence);
+          }),
+      );
       links.activate(failStop.events(ticker.events(replica)), () => replica.logicalNowMs());
       const ticking = tickingOf(replica, (count) => {
         // Runs before the tick, in which the replica may itself send a request to the leader and start waiting for it.

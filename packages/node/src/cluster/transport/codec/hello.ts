@@ -17,6 +17,7 @@ import {
   HEADER_BYTES,
   PROTOCOL_VERSION,
 } from "./frame.ts";
+import { historyReportSchema } from "../disk-history.ts";
 import { malformed, type FrameReader } from "./frame-reader.ts";
 import type { FrameWriter } from "./frame-writer.ts";
 import type {
@@ -144,6 +145,8 @@ const helloSchema = z
     members: z.array(hintSchema).max(MEMBERS_MAX).nullable().default(null),
     /** The node's gossip key and address. Null if it does not gossip or did not send them. */
     gossip: gossipSchema.nullable().default(null),
+    /** Absent until the node has opened its log, and in release 0.4.0. */
+    history: historyReportSchema.optional(),
   })
   .refine((hello) => hello.genesis !== null || !hello.active, "active without a cluster");
 
