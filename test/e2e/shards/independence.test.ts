@@ -45,6 +45,10 @@ test("CONFIG SET changes every shard, including a shard that joins later with a 
     "1",
     "notify-keyspace-events",
     "gE",
+    "maxmemory",
+    "300000000",
+    "acl-new-commands",
+    "deny",
   ];
   expect(await cluster.shards[1].call(0, "CONFIG", "SET", ...values)).toBe("OK");
   const late = await cluster.prepareShard();
@@ -55,6 +59,7 @@ test("CONFIG SET changes every shard, including a shard that joins later with a 
     for (let at = 0; at < values.length; at += 2) {
       expect(await shard.call(0, "CONFIG", "GET", values[at])).toEqual(values.slice(at, at + 2));
     }
+    expect(await shard.call(0, "INFO", "memory")).toContain("maxmemory:300000000");
   }
   await cluster.call("HSET", "{a}hash", "one", "1", "two", "2");
   expect(await cluster.shards[1].call(0, "OBJECT", "ENCODING", "{a}hash")).toBe("hashtable");

@@ -51,8 +51,7 @@ it("tiering moves existing and new collections to disk, compacts their segment f
     valueOf(key),
   ]);
   await write(0, keys, (key) => ["RPUSH", "queue", valueOf(key, 1)]);
-  await cluster.call(0, "CONFIG", "SET", "maxdisk", "1gb");
-  for (const node of NODES) await cluster.call(node, "CONFIG", "SET", "maxmemory", "4mb");
+  await cluster.call(0, "CONFIG", "SET", "maxdisk", "1gb", "maxmemory", "4mb");
   await fits();
   await write(1, keys, (key) => ["XADD", "events", `${key}`, "body", valueOf(key, 2)]);
   await write(2, keys, (key) => ["HSET", "large", `f${key}`, valueOf(key, 3)]);

@@ -58,6 +58,17 @@ async function expectOneCluster(): Promise<void> {
   for (const rollout of rollouts) await rollout.expectEqualStates();
 }
 
+/** While one shard has the released version, `maxmemory` stays a setting of each node. */
+async function expectLocalMaxMemory(upgradedId: number): Promise<void> {
+  const shard = cluster.shards[upgradedId];
+  const shared = ["acl-new-commands", "allow", "maxmemory-policy", "volatile-ttl"];
+  expect(await shard.call(0, "CONFIG", "SET", "maxmemory", "300m", ...shared)).toBe("OK");
+  expect(await shard.call(0, "CONFIG", "GET", "maxmemory")).toContain("300000000");
+  expect(await shard.call(1, "CONFIG", "GET", "maxmemory")).not.toContain("300000000");
+  const other = cluster.shards[1 - upgradedId];
+  expect(await other.call(0, "CONFIG", "GET", "maxmemory-policy")).toContain("volatile-ttl");
+}
+
 describe("Two shards of the latest release", () => {
   beforeEach(startRelease, TIMEOUT_MS);
   afterEach(() => cluster.close());
@@ -81,6 +92,7 @@ describe("Two shards of the latest release", () => {
         await cluster.shards[id].newestLevel();
         await expectOneCluster();
         if (id === 1) await rollouts[id].expectConsistency("lease");
+        if (id === 1) await expectLocalMaxMemory(id);
       }
       for (const shard of cluster.shards) {
         await expect
@@ -99,6 +111,7 @@ describe("Two shards of the latest release", () => {
       for (const index of [0, 1, 2]) await exchange(0, index, "today's");
       await cluster.shards[0].newestLevel();
       await expectOneCluster();
+      await expectLocalMaxMemory(0);
 
       // Shard 0 is upgraded but shard 1 is not, so this slot move must be refused: the target's version must be able to store every
       // kind of data that the source can.

@@ -77,8 +77,9 @@ a value are removed. A password in quotes is rejected, because the quotes could 
 
 ### Changing settings at runtime
 
-\`CONFIG SET\` applies only to the node that receives it, except for
-[cluster-wide settings](#collections-and-eviction). \`CONFIG REWRITE\` saves the node's current settings to its configuration
+\`CONFIG SET\` applies only to the node that receives it, except for \`maxmemory\` and the
+[cluster-wide settings](#collections-and-eviction). All pairs of one command take effect together or not at all.
+\`CONFIG REWRITE\` saves the node's current settings to its configuration
 file, including those from flags and variables. It updates existing values, appends missing lines, and preserves comments
 and order. It never modifies included files and never writes secrets. \`CONFIG GET\` shows \`(redacted)\` for a secret that is set.
 

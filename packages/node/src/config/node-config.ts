@@ -24,6 +24,8 @@ interface DerivedConfig {
   /** The limits of the `pubsub` class, and of the `replica` class, which has no effect. */
   readonly otherOutputBufferLimits?: OutputBufferLimits;
   readonly logFormat: "pretty" | "json";
+  /** `maxmemory` was not given, and follows from the container's memory. */
+  readonly isMaxMemoryDerived?: true;
 }
 
 export interface NodeConfig

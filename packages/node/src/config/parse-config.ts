@@ -105,7 +105,7 @@ function build(building: Building): NodeConfig {
     tlsBindOptional: tlsBind.filter((entry) => entry.optional).map((entry) => entry.address),
     peers,
     ...limitsForArguments(collected),
-    maxMemoryBytes: maxMemoryOf(collected, host),
+    ...derivedMaxMemory(collected, host),
     ...outputBufferFields(clientOutputBufferLimits, defaultOf("clientOutputBufferLimits")),
     logFormat:
       values.logFormat === "auto" ? (host.isTerminal ? "pretty" : "json") : values.logFormat,
@@ -129,13 +129,13 @@ function limitsForArguments({ values, originOf }: CollectedSettings): Partial<No
 }
 
 /** All nodes hold the same data, so without a limit the kernel would kill all of them at about the same time. */
-function maxMemoryOf(
-  { values, originOf }: CollectedSettings,
+function derivedMaxMemory(
+  { originOf }: CollectedSettings,
   { memoryLimitBytes }: HostFacts,
-): number {
-  const isDerived = originOf("maxMemoryBytes") === "default" && memoryLimitBytes !== undefined;
+): Partial<NodeConfig> {
+  if (originOf("maxMemoryBytes") !== "default" || memoryLimitBytes === undefined) return {};
   // Node.js may take the other half for its heap.
-  return isDerived ? Math.floor(memoryLimitBytes / 2) : values.maxMemoryBytes;
+  return { maxMemoryBytes: Math.floor(memoryLimitBytes / 2), isMaxMemoryDerived: true };
 }
 
 /** A host name may be invalid in a certificate. Such a machine needs `node-name` to join a cluster. */

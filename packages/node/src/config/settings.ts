@@ -52,6 +52,11 @@ export class Settings implements SettingsView {
     this.#config = config;
   }
 
+  /** Changes the memory limit that this node enforces, and notifies the listeners. */
+  enforceMaxMemory(maxMemoryBytes: number): void {
+    this.#replace({ ...this.#config, maxMemoryBytes });
+  }
+
   /** Makes CONFIG GET show the cluster-wide value of a setting, unless `value` returns undefined. */
   showAgreed(field: SettingField, value: () => string | undefined): void {
     this.#agreed.set(field, value);
@@ -177,7 +182,13 @@ export class Settings implements SettingsView {
         text === undefined ? null : (SETTINGS[field] as Setting<unknown>).kind.parse(text);
       return parsed?.ok === true ? [[field, parsed.value] as const] : [];
     });
-    return { ...this.#config, ...(Object.fromEntries(agreed) as Partial<NodeConfig>) };
+    // The cluster's `maxmemory` may exceed this node's memory, and a file's value is never lowered.
+    const { maxMemoryBytes } = this.#config;
+    return {
+      ...this.#config,
+      ...(Object.fromEntries(agreed) as Partial<NodeConfig>),
+      maxMemoryBytes,
+    };
   }
 
   /** The configuration with the pairs applied, or an error. */

@@ -9,6 +9,7 @@ import {
   agreedName,
   defaultAgreedSettings,
   KEYSPACE_EVENTS,
+  MAX_MEMORY,
   type AgreedSettings,
 } from "../../engine/commands/agreed-settings.ts";
 import type { AgreedChange } from "../../cluster/replica/metadata/replicated-settings.ts";
@@ -75,7 +76,9 @@ export async function applyEdits(
   last: AppliedConfig | null,
 ): Promise<AppliedConfig> {
   const { passwords, definitions } = users;
-  const texts = configuredValues(parts).map(({ text }) => text);
+  const texts = configuredValues(parts).flatMap(({ text, isOwn }) =>
+    isOwn === true ? [] : [text],
+  );
   const digest = (): Buffer =>
     Buffer.from(fastDigest(Buffer.from(JSON.stringify([texts, definitions]))));
   let edit = parts.replica.settings.current.appliedEdit;
@@ -105,17 +108,24 @@ async function applyChangedSettings(
   last: AppliedConfig["settings"] | null,
   isNewEdit: () => Promise<boolean>,
 ): Promise<{ readonly settings: AppliedConfig["settings"]; readonly isComplete: boolean }> {
-  let isComplete = true;
+  const values = configuredValues(parts);
+  const before = ({ name, text, defaultText }: ConfiguredValue): string =>
+    last === null ? text : (last[name] ?? defaultText);
+  const edited = values.filter((value) => value.isOwn !== true && before(value) !== value.text);
+  const due = edited.length > 0 && (await isNewEdit()) ? edited : [];
+  // The settings change together, because a new eviction policy must not meet the former limits.
+  const changes = due.flatMap(({ change }) => (change === undefined ? [] : [change]));
+  const isComplete =
+    (changes.length === 0 || (await commit(parts, () => parts.change(changes)))) &&
+    (!due.some(({ name }) => name === NEW_COMMANDS) ||
+      (await commit(parts, () => parts.changeNewCommands(parts.configured.aclNewCommands))));
   const applied: Record<string, string> = {};
-  for (const { name, text, defaultText, apply } of configuredValues(parts)) {
-    const before = last === null ? text : (last[name] ?? defaultText);
-    const isDue = before !== text && (await isNewEdit());
-    const hasFailed = isDue && !(await commit(parts, apply));
-    // A value that could not be applied is tried again at the next start.
-    const kept = hasFailed ? before : text;
+  for (const value of values) {
+    const { name, text, defaultText } = value;
+    // An edit that could not be applied is tried again at the next start.
+    const kept = due.includes(value) && !isComplete ? before(value) : text;
     if (kept !== defaultText) applied[name] = kept;
-    if (hasFailed) isComplete = false;
-    else if (isDue)
+    if (due.includes(value) && isComplete)
       parts.logger.info({ setting: name, value: text }, "applied a changed cluster-wide setting");
   }
   if (!parts.signal.aborted) reportDifferences(parts);
@@ -126,34 +136,41 @@ interface ConfiguredValue {
   readonly name: string;
   readonly text: string;
   readonly defaultText: string;
-  readonly apply: () => Promise<string | null>;
+  /** What an edit changes in the cluster-wide settings. */
+  readonly change?: AgreedChange | undefined;
+  /** The value applies only to this node and may differ between nodes, so it is no part of an edit. */
+  readonly isOwn?: boolean;
 }
 
-function configuredValues(parts: ConfiguredSettingsParts): readonly ConfiguredValue[] {
-  const { configured, replica, change } = parts;
+function configuredValues({
+  configured,
+  replica,
+}: ConfiguredSettingsParts): readonly ConfiguredValue[] {
+  const { keyspaceEvents, maxMemoryBytes } = replica.settings.current;
   const events = String(configured.notifyKeyspaceEvents);
+  const memory = String(configured.maxMemoryBytes);
   return [
     ...AGREED_FIELDS.map((field) => ({
       name: agreedName(field),
       text: String(configured[field]),
       defaultText: String(DEFAULTS[field]),
-      apply: () => change([[field, String(configured[field])]]),
+      change: [field, String(configured[field])] as const,
     })),
     {
       name: KEYSPACE_EVENTS,
       text: events,
       defaultText: "0",
       // Until the cluster has a value, each node follows its own.
-      apply: async () =>
-        replica.settings.current.keyspaceEvents === undefined
-          ? null
-          : await change([["keyspaceEvents", events]]),
+      change: keyspaceEvents === undefined ? undefined : ["keyspaceEvents", events],
     },
+    { name: NEW_COMMANDS, text: configured.aclNewCommands, defaultText: "allow" },
     {
-      name: NEW_COMMANDS,
-      text: configured.aclNewCommands,
-      defaultText: "allow",
-      apply: () => parts.changeNewCommands(configured.aclNewCommands),
+      name: MAX_MEMORY,
+      // Resizing a container is no edit.
+      text: configured.isMaxMemoryDerived === true ? "default" : memory,
+      defaultText: "0",
+      change: ["maxMemoryBytes", memory],
+      isOwn: maxMemoryBytes === undefined,
     },
   ];
 }
@@ -181,9 +198,9 @@ async function commit(
 
 /** Ignores default values, because they may not have been configured at all. */
 function reportDifferences({ replica, configured, logger }: ConfiguredSettingsParts): void {
-  for (const field of AGREED_FIELDS) {
-    const agreed = replica.settings.current[field];
-    if (configured[field] === agreed || configured[field] === DEFAULTS[field]) continue;
+  for (const field of [...AGREED_FIELDS, "maxMemoryBytes" as const]) {
+    const agreed = replica.settings.current[field] ?? configured[field];
+    if (configured[field] === agreed || configured[field] === (DEFAULTS[field] ?? 0)) continue;
     logger.warn(
       { setting: agreedName(field), configured: configured[field], agreed },
       "a cluster-wide setting differs from this node's configuration; the cluster's value " +

@@ -8,6 +8,7 @@ import { isolationRule } from "../../engine/shards/slot-map.ts";
 import { ElementIndex } from "../../search/vector-set-index/element-index.ts";
 import { KeyEvents } from "../../server/redis/key-events.ts";
 import { formatHostPort } from "../../config/host-port.ts";
+import { enforcedMaxMemory } from "../../config/max-memory.ts";
 import { REDACTED } from "../../config/show.ts";
 import { everyInterval } from "../../platform/os/shared-wakes.ts";
 import { Readiness } from "../../cluster/replica/readiness.ts";
@@ -315,7 +316,7 @@ export async function serveNode(
   const resp = await server.start();
   const { tlsAddresses } = server.acceptor.listeners;
   const tlsPort = tlsAddresses[0]?.port ?? config.tlsPort;
-  settings.adopt({ ...config, port: resp.at(0)?.port ?? null, tlsPort });
+  settings.adopt({ ...settings.current(), port: resp.at(0)?.port ?? null, tlsPort });
   parts.add("RESP server", () => server.stop(), CLIENTS_TIMEOUT_MS);
   running.start();
   const clockNotice = new ClockNotice(logger);
@@ -411,4 +412,26 @@ function followSettings(node: RunningNode, server: RespServer, access: NodeAcces
     running.useCounting.decayMinutes = changed.lfuDecayMinutes;
     if (fields.has("logLevel")) logger.level = changed.logLevel;
   });
+  followMaxMemory(node);
+}
+
+/** Changes this node's limit in the step that applies the cluster's, so that eviction never sees a new policy with the former limit. */
+function followMaxMemory({ config, settings, replica, logger }: RunningNode): void {
+  const cluster = replica.machine.settings;
+  settings.showAgreed("maxMemoryBytes", () => cluster.current.maxMemoryBytes?.toString());
+  let followedBytes: number | undefined;
+  cluster.onChanged = () => {
+    const clusterBytes = cluster.current.maxMemoryBytes;
+    if (clusterBytes === followedBytes) return;
+    followedBytes = clusterBytes;
+    const enforcedBytes = enforcedMaxMemory(clusterBytes, config, memoryLimit().bytes);
+    settings.enforceMaxMemory(enforcedBytes);
+    if (clusterBytes === undefined || enforcedBytes === clusterBytes) return;
+    logger.warn(
+      { clusterBytes, enforcedBytes },
+      "the cluster's maxmemory does not fit into this node's memory, so the node enforces a " +
+        "lower limit; give it more memory or lower maxmemory",
+    );
+  };
+  cluster.onChanged();
 }

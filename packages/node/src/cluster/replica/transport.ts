@@ -128,6 +128,8 @@ export interface MessageWord {
 export type EvictionWord =
   /** To the leader: the sender's maxmemory, which it has nearly reached. */
   | { readonly kind: "memoryLimit"; readonly bytes: number }
+  /** The same once the cluster has a maxmemory (feature level 13): the lower limit that the sender's memory allows. */
+  | { readonly kind: "memoryCapacity"; readonly bytes: number }
   /** To the leader, from feature level 12: cold values that the sender reads often (promoter.ts). */
   | { readonly kind: "popularValues"; readonly report: Uint8Array }
   /** The leader asks how recently or often these keys were used on the receiver (usage-query.ts). */

@@ -7,7 +7,7 @@ import type { UsersProposal } from "../../engine/state-machine/internal-writes.t
 import { isIncomplete, type CallOutcome, type SharedCommand } from "./shards-view.ts";
 import type { ShardActor } from "../../engine/shards/shard-state.ts";
 import type { AgreedChange } from "../replica/metadata/replicated-settings.ts";
-import { RELEASED_LEVEL } from "../../engine/feature-level.ts";
+import { LEVEL_0_5, RELEASED_LEVEL } from "../../engine/feature-level.ts";
 import { encodeRequest } from "../../engine/resp/multibulk.ts";
 import {
   haveSameMembers,
@@ -98,7 +98,8 @@ export class FirstShard extends ShardComponent {
     if (body.known?.first !== first && this.#delaysJoin(id)) return refused(FORMER_GROUP);
     const { isMinority } = this.#majority;
     const reply: SyncReply = { first, parts: partsFor(node, id, body), isMinority };
-    return { ok: true, body: reply };
+    const { level } = node.replica.machine.members;
+    return { ok: true, body: level < LEVEL_0_5 ? reply : { ...reply, level } };
   }
 
   /** A group receives the password hashes and may receive keys, so it is admitted by the same rules as a new member. */
@@ -173,7 +174,7 @@ export class FirstShard extends ShardComponent {
     if (change.kind === "command") return yield* this.#runCommand(change.command, change.actor);
     if (change.kind === "settings")
       return yield* this.#changeSettings(change.changes, change.actor);
-    if (change.kind === "users") {
+    if (change.kind === "users" || change.kind === "configure") {
       const outcome = yield* wait<UsersOutcome>((done) =>
         this.changeUsers(change.proposal, change.actor, done),
       );

@@ -4,6 +4,7 @@
  */
 import type { UsersOutcome } from "../../security/access-state.ts";
 import type { UsersProposal } from "../../engine/state-machine/internal-writes.ts";
+import { LEVEL_0_4 } from "../../engine/feature-level.ts";
 import { isIncomplete, type CallOutcome } from "./shards-view.ts";
 import type { ShardActor, ShardRecord } from "../../engine/shards/shard-state.ts";
 import { FIRST_SHARD } from "../../engine/shards/slot-map.ts";
@@ -49,6 +50,8 @@ const CONSEQUENCES = {
 export class SecondaryShard extends ShardComponent {
   /** Why the requests to the first shard fail, or null. */
   problem: string | null = null;
+  /** See `ShardsView.firstShardLevel`. */
+  firstLevel: number | null = null;
   readonly #majority: MajorityContact;
   /** According to its latest reply. */
   #isFirstInMinority = false;
@@ -186,6 +189,7 @@ export class SecondaryShard extends ShardComponent {
     if (reply.isMinority === undefined) return outdatedShard(FIRST_SHARD);
     this.#reasons.clear();
     this.#isFirstInMinority = reply.isMinority;
+    this.firstLevel = reply.level ?? LEVEL_0_4;
     const error = yield* this.#copy(request, record, reply);
     this.#hasAsked ||= error === null;
     const excludedIndex = record?.excludedIndex;
@@ -272,7 +276,9 @@ export class SecondaryShard extends ShardComponent {
           ? proposal.names
           : null;
     const isMeant = ({ name }: { readonly name: string }): boolean => names?.includes(name) ?? true;
-    this.node.run(this.change({ kind: "users", actor, proposal }), (outcome) => {
+    // Release 0.4.0 rejects the unknown kind, whereas it would ignore an unknown field.
+    const kind = proposal.alongWith === undefined ? "users" : "configure";
+    this.node.run(this.change({ kind, actor, proposal }), (outcome) => {
       const { count } = outcome;
       if (!outcome.ok && count === undefined) return done(outcome);
       const all = usersDifference(before, replica.machine.users, proposal.kind);

@@ -40,11 +40,19 @@ export interface SyncReply {
   readonly parts: SharedParts;
   /** The first shard is not in contact with a majority of the shards, so its reply does not let the receiver serve. */
   readonly isMinority?: boolean;
+  /** The first shard's feature level, from level 13. */
+  readonly level?: number;
 }
 
 /** To the first shard: change the shared state. */
 export type SharedChange =
-  | { readonly kind: "users"; readonly actor: ShardActor; readonly proposal: UsersProposal }
+  | {
+      readonly kind: "users";
+      readonly actor: ShardActor;
+      readonly proposal: UsersProposal;
+    }
+  /** The proposal has `alongWith`, from feature level 13. */
+  | { readonly kind: "configure"; readonly actor: ShardActor; readonly proposal: UsersProposal }
   | { readonly kind: "command"; readonly actor: ShardActor; readonly command: SharedCommand }
   | {
       readonly kind: "settings";
@@ -156,6 +164,7 @@ export const isSharedChange = guard<SharedChange>(() => {
   });
   return ofKind({
     users: { actor, proposal },
+    configure: { actor, proposal: proposal.and(z.object({ alongWith: words.array() })) },
     command: { actor, command },
     settings: { actor, changes: setting.array() },
     map: { actor, change },

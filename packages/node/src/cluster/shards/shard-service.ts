@@ -107,6 +107,10 @@ export class ShardService implements ShardsView, SharedUsers {
     return this.#node.replica.machine.shards;
   }
 
+  get firstShardLevel(): number | null {
+    return this.#secondary.firstLevel;
+  }
+
   get isSecondary(): boolean {
     return this.#node.shardId !== FIRST_SHARD;
   }

@@ -114,6 +114,10 @@ export function addressFor(
 
 export interface ShardsView {
   readonly isSharded: boolean;
+  /** This group is not the first shard, or will not be once it has joined. */
+  readonly isSecondary: boolean;
+  /** On another shard, the feature level in the first shard's latest reply. Null without one. */
+  readonly firstShardLevel: number | null;
   /** The ownership as applied on this node. Installing a snapshot replaces the object, so do not cache it. */
   readonly slots: SlotOwnership;
   readonly calls: ShardCalls;
@@ -164,6 +168,8 @@ function refuse(): never {
 /** For a server without links to other nodes. */
 export const NO_SHARDS: ShardsView = {
   isSharded: false,
+  isSecondary: false,
+  firstShardLevel: null,
   slots: new ShardState(),
   calls: { call: refuse, callMember: refuse, serve: () => undefined },
   statusOf: () => ({ term: 0, isInContact: false, nodes: [] }),

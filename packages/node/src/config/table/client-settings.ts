@@ -145,7 +145,8 @@ export const CLIENT_SETTINGS = settingGroup("clients", {
     about:
       "Memory limit for keys, values and search indexes. At the limit, keys are evicted " +
       "according to `maxmemory-policy`, or writes that need more memory fail with OOM. 0 means " +
-      "no limit. All members store the same keys, so eviction uses the lowest limit of any member.",
+      "no limit. All members store the same keys, so eviction uses the lowest limit of any member. " +
+      "CONFIG SET changes it on all nodes, as far as their memory allows.",
     live: true,
     common: true,
   },

@@ -4,18 +4,15 @@ import type { CheckResult } from "../../server/commands/checkup-view.ts";
 import { memoryLimit, type MemoryLimit } from "../../platform/os/memory-limit.ts";
 import { OPEN_FILES_RESERVED, openFilesCount, openFilesMax } from "../../platform/os/open-files.ts";
 import { CLOCK_OFFSET_MS_MAX } from "../../cluster/replica/clocks/majority-clock.ts";
+import { advisedMaxMemory, overheadBytes } from "../../config/max-memory.ts";
 import { toSet, type CheckedNode } from "./checked-node.ts";
 import { error, good, sizeText, timeText, unknown, warning } from "./results.ts";
 
 const MEBIBYTE = 1024 * 1024;
-/** The overhead of a busy node: code, tables, connections and heap slack. */
-const PROCESS_BYTES = 256 * MEBIBYTE;
 /** Without `maxmemory` or a cgroup limit, warn when the data exceeds this share of memory. */
 const LARGE_SHARE = 0.5;
 /** Warn when the process exceeds this share of memory, whatever `maxmemory` is. */
 const NEARLY_ALL_SHARE = 0.9;
-/** Stays below `NEARLY_ALL_SHARE` even with the keyspace's maximum fragmentation of a sixteenth. */
-const ADVISED_SHARE = 0.84;
 const CLOCK_STEP_MS_MAX = 500;
 
 export function machineChecks(node: CheckedNode): readonly CheckResult[] {
@@ -34,13 +31,13 @@ export function memoryCheck(
   heapBytesMax: number,
 ): CheckResult {
   const name = "memory";
-  const { maxMemoryBytes, logCacheBytesMax, proposalQueueBytesMax } = node.config;
+  const { maxMemoryBytes } = node.config;
   const usedBytes = node.live?.usedBytes ?? 0;
   const whose = limit.isOfGroup ? "this process's cgroup" : "this machine";
   const seen = `${sizeText(limit.bytes)} of memory for ${whose}, maxmemory ${maxMemoryBytes === 0 ? "without a limit" : sizeText(maxMemoryBytes)}`;
-  const besidesBytes = PROCESS_BYTES + logCacheBytesMax + proposalQueueBytesMax;
+  const besidesBytes = overheadBytes(node.config);
   const fittingBytes = Math.max(limit.bytes - besidesBytes, limit.bytes / 4);
-  const advisedBytes = Math.max(limit.bytes * ADVISED_SHARE - besidesBytes, limit.bytes / 4);
+  const advisedBytes = advisedMaxMemory(node.config, limit.bytes);
   const command = toSet(node, "maxMemoryBytes", `${Math.floor(advisedBytes / MEBIBYTE)}mb`);
   if (node.live !== null && limit.isOfGroup && heapBytesMax > limit.bytes) {
     const cause =

@@ -2,7 +2,7 @@
  * Cluster-wide settings. Writes depend on them, for example for collection encodings and eviction, so they are part of
  * the replicated state (engine/state-machine/cluster-settings.ts).
  */
-import { LEVEL_0_2, LEVEL_0_4 } from "../feature-level.ts";
+import { LEVEL_0_2, LEVEL_0_4, LEVEL_0_5 } from "../feature-level.ts";
 import { hasWorkLimitSetting } from "../replay/level-rules.ts";
 import {
   SETTING_DECLARATIONS,
@@ -19,13 +19,16 @@ export interface AgreedSettings extends DeclaredSettings {
   readonly keyspaceEvents?: number;
   /** No command shows or sets this. It is the slow hash of the last edited configuration that a starting node has applied. */
   readonly appliedEdit?: string;
+  /** `MAX_MEMORY`, once the cluster has a value. Apply never reads it, because each node lowers it to what its memory can hold. */
+  readonly maxMemoryBytes?: number;
 }
 
 /** The fields that have no default. */
-export const OPTIONAL_FIELDS = ["keyspaceEvents", "appliedEdit"] as const;
+export const OPTIONAL_FIELDS = ["keyspaceEvents", "appliedEdit", "maxMemoryBytes"] as const;
 
-/** Unlike the other settings, each node follows its own configuration for this one until CONFIG SET gives the cluster a value. */
+/** Unlike the other settings, each node follows its own configuration for these two until CONFIG SET gives the cluster a value. */
 export const KEYSPACE_EVENTS = "notify-keyspace-events";
+export const MAX_MEMORY = "maxmemory";
 
 /**
  * In Redis, `busy-reply-threshold` never stops a request, so a low value must not lower the limit. A high value shows that long
@@ -84,12 +87,21 @@ const FIELD_BY_NAME: ReadonlyMap<string, AgreedField> = new Map(
 
 export function agreedName(field: keyof AgreedSettings): string {
   if (field === "appliedEdit") return "applied-edit";
+  if (field === "maxMemoryBytes") return MAX_MEMORY;
   return field === "keyspaceEvents" ? KEYSPACE_EVENTS : declarationOf(field).name;
+}
+
+/** The words of changed settings in an internal write. */
+export function settingsWords(
+  changes: readonly (readonly [keyof AgreedSettings, string])[],
+): readonly string[] {
+  return changes.flatMap(([field, text]) => [agreedName(field), text]);
 }
 
 /** Returns the feature level that the cluster needs to replicate this setting. */
 export function levelOfField(field: keyof AgreedSettings): number {
   if (field === "appliedEdit") return LEVEL_0_4;
+  if (field === "maxMemoryBytes") return LEVEL_0_5;
   return field === "keyspaceEvents" ? LEVEL_0_2 : declarationOf(field).level;
 }
 

@@ -150,6 +150,9 @@ export const deliversInApply: Rule = (level) => level >= LEVEL_0_5;
 /** The channels that do not fit into the subscriber table are counted by a hash of their name. Before, they were left out. */
 export const countsAllChannels: Rule = (level) => level >= LEVEL_0_5;
 
+/** One entry holds all cluster-wide pairs of a CONFIG SET, and `maxmemory` is one of them. Before, it was a setting of each node. */
+export const configuresAtOnce: Rule = (level) => level >= LEVEL_0_5;
+
 // Until release 0.3.0.
 
 /** A script is stopped after the steps of the former setting `lua-step-limit`. */

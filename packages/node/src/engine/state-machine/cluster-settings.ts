@@ -40,6 +40,8 @@ export class ClusterSettings {
   /** Not part of the replicated state, because snapshots below feature level 12 do not record it. */
   #isConsistencyChosen = false;
   #hasReplacedSession = false;
+  /** Called after each change of `current`, inside apply. */
+  onChanged: () => void = () => undefined;
 
   constructor(keyspace: Pick<KeyspaceApi, "limits" | "countsUses" | "cold">) {
     this.#keyspace = keyspace;
@@ -155,6 +157,7 @@ export class ClusterSettings {
     this.current = { ...this.current, ...Object.fromEntries(changes) };
     for (const limit of COLLECTION_LIMITS) this.#keyspace.limits[limit] = this.current[limit];
     this.#keyspace.countsUses = this.current.maxMemoryPolicy.endsWith("-lfu");
+    this.onChanged();
   }
 }
 
@@ -174,7 +177,8 @@ function readChanges(words: readonly string[]): readonly Change[] | string {
 /** The client's node has validated the range. Apply only has to parse the value identically on all nodes. */
 function readValue(field: keyof AgreedSettings, text: string | undefined): number | string | null {
   if (field === "appliedEdit") return text ?? null;
-  const declared = field === "keyspaceEvents" ? null : declarationOf(field);
+  const declared =
+    field === "keyspaceEvents" || field === "maxMemoryBytes" ? null : declarationOf(field);
   if (declared?.values.kind === "choice") {
     const { words, aliases = {} } = declared.values;
     return (

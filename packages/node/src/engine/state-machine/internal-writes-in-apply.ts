@@ -28,6 +28,7 @@ import type { Departures } from "../membership/members-table.ts";
 type Outcome = string | number | null;
 
 const UNKNOWN = "ERR unknown internal write in the log";
+const FIRST_SHARD_ONLY = "ERR only the first shard changes users";
 
 /** Applies the current record of a batch of commands. */
 export function applyInternalWrite(machine: ReplicatedState, index: number, reply: Reply): void {
@@ -42,7 +43,8 @@ export function applyInternalWrite(machine: ReplicatedState, index: number, repl
 
 function run(machine: ReplicatedState, words: readonly string[], index: number): Outcome {
   const kind = usersWriteKind(words);
-  if (kind !== undefined) return changeUsers(machine, kind, words, index);
+  if (kind !== undefined)
+    return usersRefusal(machine, kind) ?? changeUsers(machine, kind, words, index);
   switch (words[0]) {
     case InternalWrite.Skipped:
       return "ERR an operator skipped this command, or it needs a lost cold value; it was not applied";
@@ -50,7 +52,9 @@ function run(machine: ReplicatedState, words: readonly string[], index: number):
       return changeMembers(machine, words[1] ?? "");
     case InternalWrite.ChangeSettings:
     case InternalWrite.FirstSettings:
-      return changeSettings(machine, words);
+      return settingsRefusal(machine, words[0]) ?? changeSettings(machine, words);
+    case InternalWrite.Configure:
+      return configure(machine, words.slice(1), index);
     case InternalWrite.Shard:
     case InternalWrite.CopyShared:
       return changeShards(machine, words[1] ?? "", index);
@@ -80,16 +84,18 @@ function runForNode(machine: ReplicatedState, words: readonly string[], index: n
   }
 }
 
+function usersRefusal(machine: ReplicatedState, kind: UsersWriteKind): string | null {
+  const { check, shards, reader, timeMs } = machine;
+  return shards.isSecondary ? FIRST_SHARD_ONLY : check.actorRefusal(reader, timeMs, kind);
+}
+
 function changeUsers(
   machine: ReplicatedState,
   kind: UsersWriteKind,
   words: readonly string[],
   index: number,
 ): Outcome {
-  const { users, check, shards, reader, timeMs } = machine;
-  if (shards.isSecondary) return "ERR only the first shard changes users";
-  const refusal = check.actorRefusal(reader, timeMs, kind);
-  if (refusal !== null) return refusal;
+  const { users, timeMs } = machine;
   const outcome = applyUsersWrite(users, kind, words, timeMs);
   if (!outcome.ok) return outcome.errorText;
   if (outcome.change !== null) machine.listener.usersChanged(outcome.change, index);
@@ -121,18 +127,39 @@ function renewFeed(machine: ReplicatedState, id: string, isForWait: boolean): Ou
   return null;
 }
 
+/**
+ * Applies the writes of one CONFIG SET. The client's node has validated their values, so only the permission can fail, and it
+ * is checked once before the first write.
+ */
+function configure(machine: ReplicatedState, writes: readonly string[], index: number): Outcome {
+  if (machine.shards.isSecondary) return FIRST_SHARD_ONLY;
+  let outcome: Outcome = settingsRefusal(machine, InternalWrite.Configure);
+  for (const write of writes) {
+    if (typeof outcome === "string") break;
+    const words = JSON.parse(write) as readonly string[];
+    const kind = usersWriteKind(words);
+    outcome =
+      kind === undefined
+        ? changeSettings(machine, words)
+        : changeUsers(machine, kind, words, index);
+  }
+  return outcome;
+}
+
+function settingsRefusal({ check, reader, timeMs }: ReplicatedState, name: string): string | null {
+  return name === InternalWrite.FirstSettings && reader.recordUserId !== NODE_ACTOR_ID
+    ? NODE_ONLY
+    : check.commandRefusal(reader, timeMs, "config|set");
+}
+
 function changeSettings(machine: ReplicatedState, [name, ...words]: readonly string[]): Outcome {
-  const { settings, keyspace, check, shards, reader, timeMs } = machine;
+  const { settings, keyspace, shards } = machine;
   const isFirst = name === InternalWrite.FirstSettings;
   const sharesAll = shards.record?.map.sharedSettings !== undefined;
   // Only the first shard decides the shared settings, and a new shard's configuration does not override them.
   const changes = shards.isSecondary
     ? words.filter((_word, at) => !(isFirst && sharesAll) && !isSharedSetting(words[at - (at % 2)]))
     : words;
-  const refusal =
-    isFirst && reader.recordUserId !== NODE_ACTOR_ID
-      ? NODE_ONLY
-      : check.commandRefusal(reader, timeMs, "config|set");
   const change = (): string | null => {
     const error = isFirst ? settings.begin(changes, keyspace.size > 0) : settings.change(changes);
     if (error !== null || isFirst || !sharesAll || shards.isSecondary) return error;
@@ -140,7 +167,7 @@ function changeSettings(machine: ReplicatedState, [name, ...words]: readonly str
     shards.update({ map: withSharedSettings(shards.record.map, names) });
     return null;
   };
-  const error = refusal ?? watchingRule(shards, settings, change);
+  const error = watchingRule(shards, settings, change);
   checkFeedSetting(machine);
   return error;
 }

@@ -29,6 +29,8 @@ export const InternalWrite = {
   ReportState: "state.report",
   /** Changes cluster-wide settings. The words alternate names and values (cluster-settings.ts). */
   ChangeSettings: "settings.change",
+  /** One CONFIG SET that changes users and more, from feature level 13. Each word is a JSON array with the words of one write. */
+  Configure: "settings.configure",
   /** The initial settings of a new cluster, proposed by a starting node. */
   FirstSettings: "settings.first",
   /** Writes about blocked clients (waiting-service.ts). */
@@ -82,7 +84,12 @@ export function readInternalWrite(reader: BatchReader, argv: Argv): readonly str
 // Encodes ACL changes as internal writes, and applies them to the user table deterministically, with the entry's time.
 
 /** A change of users, to be proposed to the log. Passwords are already hashed. Names, rules and lines are byte strings. */
-export type UsersProposal =
+export type UsersProposal = UsersWrite & {
+  /** The words of the other writes of the same CONFIG SET. One record holds them and this one. */
+  readonly alongWith?: readonly (readonly string[])[];
+};
+
+type UsersWrite =
   | { readonly kind: "set"; readonly name: string; readonly rules: readonly string[] }
   | { readonly kind: "delete"; readonly names: readonly string[] }
   /** ACL LOAD: the lines replace all users. */
@@ -108,17 +115,25 @@ const KINDS: ReadonlyMap<string, UsersWriteKind> = new Map([
 
 /** @throws RangeError if a name, rule or line is not a byte string */
 export function encodeUsersWrite(proposal: UsersProposal): Buffer {
-  switch (proposal.kind) {
+  const own = usersWriteWords(proposal);
+  const [name, ...words] = own;
+  if (proposal.alongWith === undefined) return encodeInternalWrite(name, words);
+  const writes = [...proposal.alongWith, own].map((write) => JSON.stringify(write));
+  return encodeInternalWrite(InternalWrite.Configure, writes);
+}
+
+export function usersWriteWords(write: UsersWrite): readonly [InternalWrite, ...string[]] {
+  switch (write.kind) {
     case "set":
-      return encodeInternalWrite(InternalWrite.SetUser, [proposal.name, ...proposal.rules]);
+      return [InternalWrite.SetUser, write.name, ...write.rules];
     case "delete":
-      return encodeInternalWrite(InternalWrite.DeleteUsers, proposal.names);
+      return [InternalWrite.DeleteUsers, ...write.names];
     case "replace":
-      return encodeInternalWrite(InternalWrite.ReplaceUsers, proposal.lines);
+      return [InternalWrite.ReplaceUsers, ...write.lines];
     case "policy":
-      return encodeInternalWrite(InternalWrite.SetPolicy, [proposal.policy, ...proposal.known]);
+      return [InternalWrite.SetPolicy, write.policy, ...write.known];
     default:
-      return encodeInternalWrite(InternalWrite.SeedUsers, proposal.lines);
+      return [InternalWrite.SeedUsers, ...write.lines];
   }
 }
 

@@ -29,6 +29,9 @@ import { denialText } from "../../engine/commands/denial.ts";
 import { HashingUnavailable } from "../authentication/password-hasher.ts";
 import { recordsOfProposal } from "./users-records.ts";
 
+/** The other writes of the same CONFIG SET, which are committed in the same record. */
+type OtherWrites = NonNullable<UsersProposal["alongWith"]>;
+
 export type AccessExplained =
   | {
       readonly kind: "explained";
@@ -149,15 +152,16 @@ export class AccessService {
    * CONFIG SET requirepass: sets the default user's password in the replicated state. An empty password disables it.
    * Resolves to an error text or null, and never rejects.
    */
-  async setRequirepass(password: string, client: ClientView): Promise<string | null> {
+  async setRequirepass(
+    password: string,
+    client: ClientView,
+    others: OtherWrites = [],
+  ): Promise<string | null> {
     const user = this.users().get("default");
     const prepared = await this.prepareRules(requirepassRules(password), user);
     if (!prepared.ok) return prepared.errorText;
-    return this.#commit(
-      { kind: "set", name: "default", rules: prepared.rules },
-      client,
-      "config|set",
-    );
+    const { rules } = prepared;
+    return this.#commit({ kind: "set", name: "default", rules }, client, others);
   }
 
   /**
@@ -168,23 +172,29 @@ export class AccessService {
   setNewCommandsPolicy(
     policy: NewCommandsPolicy,
     client: ClientView | null,
+    others: OtherWrites = [],
   ): Promise<string | null> {
+    return this.#commit(this.policyProposal(policy), client, others);
+  }
+
+  policyProposal(policy: NewCommandsPolicy): UsersProposal {
     // A command that is listed but not implemented yet must count as new once a later version implements it.
     const known = this.catalogue.commands
       .flatMap((command) => [command, ...command.subcommands])
       .filter(({ isForeseen }) => isForeseen !== true)
       .map(({ name }) => name);
-    return this.#commit({ kind: "policy", policy, known }, client);
+    return { kind: "policy", policy, known };
   }
 
   #commit(
     proposal: UsersProposal,
     client: ClientView | null,
-    command?: string,
+    others: OtherWrites,
   ): Promise<string | null> {
+    const whole = others.length === 0 ? proposal : { ...proposal, alongWith: others };
     return new Promise((resolve) => {
       const done = (outcome: UsersOutcome): void => resolve(outcome.ok ? null : outcome.errorText);
-      this.propose(proposal, client, done, command);
+      this.propose(whole, client, done, "config|set");
     });
   }
 

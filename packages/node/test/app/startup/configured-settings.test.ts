@@ -1,11 +1,12 @@
 /** Tests how edits to a single node's configuration file change the cluster-wide settings and users at the next start. */
 import { createHash } from "node:crypto";
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { tmpdir, totalmem } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { readConfigFile } from "../../../src/config/file/read-config-file.ts";
 import { parseConfig } from "../../../src/config/index.ts";
+import { SETTINGS } from "../../../src/config/schema.ts";
 import { startNode, type NodeHandle } from "../../../src/app/startup/start-node.ts";
 import { RawClient } from "../../server/redis/support/raw-client.ts";
 import { collectingLogger } from "../../server/redis/support/test-logger.ts";
@@ -14,8 +15,11 @@ let directory: string;
 let node: NodeHandle | null = null;
 let client: RawClient;
 let warnings: string[] = [];
+/** The memory limit of the node's container. */
+let memoryLimitBytes: number | undefined;
 
 beforeEach(() => {
+  memoryLimitBytes = undefined;
   directory = mkdtempSync(join(tmpdir(), "ferrite-first-settings-"));
 });
 
@@ -40,7 +44,12 @@ async function start(...lines: readonly string[]): Promise<void> {
     quiet,
   ];
   writeFileSync(path, [...ports, ...lines, ""].join("\n"));
-  const host = { hostname: "alone", workingDirectory: directory, isTerminal: false };
+  const host = {
+    hostname: "alone",
+    workingDirectory: directory,
+    isTerminal: false,
+    memoryLimitBytes,
+  };
   warnings = [];
   const { config } = parseConfig({ file: readConfigFile(path, host) }, host);
   node = await startNode({ config, logger: collectingLogger(warnings) as never });
@@ -95,6 +104,60 @@ it("a restart with an unchanged configuration file keeps a value from CONFIG SET
   expect(readFileSync(join(directory, "redis.conf"), "utf8")).toContain(
     "maxmemory-policy volatile-ttl",
   );
+});
+
+/** The limit that the node enforces, in bytes. */
+async function enforcedLimit(): Promise<number> {
+  return Number(/^maxmemory:(\d+)/m.exec(await client.ask("INFO", "memory"))![1]);
+}
+
+it("maxmemory follows the file until CONFIG SET changes it, and then survives restarts until the file is edited", async () => {
+  await start("maxmemory 10m");
+  await start("maxmemory 20m");
+  expect(await enforcedLimit()).toBe(20e6);
+  expect(await client.ask("CONFIG", "SET", "maxmemory", "30m")).toBe("+OK\r\n");
+  await start("maxmemory 20m");
+  expect([await setting("maxmemory"), await enforcedLimit()]).toEqual(["30000000", 30e6]);
+  expect(warnings.join()).toContain("a cluster-wide setting differs");
+  await start("maxmemory 40m");
+  expect([await setting("maxmemory"), await enforcedLimit()]).toEqual(["40000000", 40e6]);
+});
+
+it("resizing a container does not replace the cluster's maxmemory by the new default", async () => {
+  memoryLimitBytes = 100e6;
+  await start();
+  expect(await client.ask("CONFIG", "SET", "maxmemory", "80m")).toBe("+OK\r\n");
+  memoryLimitBytes = 120e6;
+  await start();
+  expect(await setting("maxmemory")).toBe("80000000");
+});
+
+it("a node neither enforces nor saves a maxmemory above its memory", async () => {
+  await start("maxmemory 10m");
+  const tooMuch = String(2 * totalmem());
+  for (const value of [tooMuch, "0"]) {
+    expect(await client.ask("CONFIG", "SET", "maxmemory", value)).toBe("+OK\r\n");
+    expect(await setting("maxmemory")).toBe(value);
+    expect(await enforcedLimit()).toBeGreaterThan(10e6);
+    expect(await enforcedLimit()).toBeLessThan(totalmem());
+    expect(await client.ask("CONFIG", "REWRITE")).toBe("+OK\r\n");
+    const saved = /^maxmemory (.*)/m.exec(readFileSync(join(directory, "redis.conf"), "utf8"))![1];
+    expect(SETTINGS.maxMemoryBytes.kind.parse(saved)).toEqual({
+      ok: true,
+      value: await enforcedLimit(),
+    });
+  }
+  expect(warnings.join()).toContain("does not fit into this node's memory");
+});
+
+it("a restart applies an edited eviction policy and disk quota together, so that no key is evicted", async () => {
+  await start("maxmemory 64mb");
+  for (let key = 0; key < 100; key++) await client.ask("SETRANGE", `k${key}`, "99999", "x");
+  await start("maxmemory 4mb", "maxmemory-policy allkeys-lru", "maxdisk 1gb");
+  await expect
+    .poll(() => client.ask("INFO", "tiering"), { timeout: 30_000 })
+    .toMatch(/cold_keys:[1-9]/);
+  expect(await client.ask("DBSIZE")).toBe(":100\r\n");
 });
 
 it("a restart applies only the settings that were changed, added or removed in the configuration file since the last start", async () => {

@@ -198,6 +198,41 @@ it("eviction respects a follower's memory limit that is exceeded only when the s
   expectSameState(LIMIT_BYTES / 2);
 });
 
+/** Commits a cluster-wide `maxmemory`, of which each node enforces `enforcedBytes(node)`. */
+function setClusterLimit(bytes: number, enforcedBytes: (node: TestNode) => number): void {
+  for (const node of cluster.nodes) {
+    const { machine, eviction } = node.replica;
+    machine.settings.onChanged = () => void (eviction.limits.own = enforcedBytes(node));
+  }
+  let isAgreed = false;
+  leader().replica.settings.propose(
+    [["maxMemoryBytes", String(bytes)]],
+    0,
+    () => (isAgreed = true),
+  );
+  cluster.runUntil("an agreement", () => isAgreed);
+}
+
+it("a follower's report from before a rise of the cluster's maxmemory causes no eviction", () => {
+  started("allkeys-lru");
+  setClusterLimit(100 * LIMIT_BYTES, () => 100 * LIMIT_BYTES);
+  const { replica } = leader();
+  fill(0, 600);
+  const follower = cluster.nodes.find((node) => node !== leader())!;
+  replica.eviction.receive(follower.replica.nodeId, { kind: "memoryLimit", bytes: 1 });
+  cluster.run(1000);
+  expect(replica.keyspace.size).toBe(600);
+});
+
+it("eviction respects a follower that has too little memory for the cluster's maxmemory", () => {
+  started("allkeys-lru");
+  const small = cluster.nodes.find((node) => node !== leader())!;
+  setClusterLimit(100 * LIMIT_BYTES, (node) => (node === small ? 1 : 100) * LIMIT_BYTES);
+  fill(0, 2000);
+  cluster.run(5000);
+  expectSameState(LIMIT_BYTES);
+});
+
 it("no key is evicted after the switch to noeviction, even if evictions were in flight", () => {
   started("allkeys-lru");
   fill(0, 600);

@@ -227,6 +227,7 @@ const anyServedSnapshotPayload: fc.Arbitrary<PeerPayload> = fc.oneof(
 
 const anyEvictionWord: fc.Arbitrary<PeerPayload> = fc.oneof(
   fc.record({ kind: fc.constant("memoryLimit" as const), bytes: count }),
+  fc.record({ kind: fc.constant("memoryCapacity" as const), bytes: count }),
   fc.record({ kind: fc.constant("popularValues" as const), report: data }),
   fc.record({ kind: fc.constant("useQuestion" as const), requestId: count, question: data }),
   fc.record({ kind: fc.constant("useAnswer" as const), requestId: count, answer: data }),

@@ -388,7 +388,7 @@ describe("FERRITE.GOSSIP", () => {
 describe("CONFIG", () => {
   const values = new Map([
     ["maxclients", "10000"],
-    ["maxmemory", "0"],
+    ["timeout", "0"],
   ]);
   const settings = {
     get: (name: string) => values.get(name),
@@ -405,13 +405,26 @@ describe("CONFIG", () => {
   it("GET takes several patterns, and SET takes several pairs", async () => {
     const test = await startTestServer({ settings });
     const client = await test.connect();
-    const both = "*4\r\n$10\r\nmaxclients\r\n$5\r\n10000\r\n$9\r\nmaxmemory\r\n$1\r\n0\r\n";
-    expect(await client.ask("CONFIG", "GET", "maxmemory", "maxclients")).toBe(both);
-    expect(await client.ask("CONFIG", "SET", "maxmemory", "5", "maxclients", "7")).toBe("+OK\r\n");
-    expect(await client.ask("CONFIG", "GET", "maxmemory")).toBe(
-      "*2\r\n$9\r\nmaxmemory\r\n$1\r\n5\r\n",
-    );
+    const both = "*4\r\n$10\r\nmaxclients\r\n$5\r\n10000\r\n$7\r\ntimeout\r\n$1\r\n0\r\n";
+    expect(await client.ask("CONFIG", "GET", "timeout", "maxclients")).toBe(both);
+    expect(await client.ask("CONFIG", "SET", "timeout", "5", "maxclients", "7")).toBe("+OK\r\n");
+    expect(await client.ask("CONFIG", "GET", "timeout")).toBe("*2\r\n$7\r\ntimeout\r\n$1\r\n5\r\n");
     expect(await client.ask("CONFIG", "SET", "nope", "5")).toBe("-ERR Unknown option\r\n");
+  });
+
+  it("SET is completed after its client has disconnected", async () => {
+    const [asked, verdict] = [Promise.withResolvers<void>(), Promise.withResolvers<null>()];
+    const prepare = (): Promise<null> => {
+      asked.resolve();
+      return verdict.promise;
+    };
+    const test = await startTestServer({ settings: { ...settings, prepare } });
+    const [client, other] = [await test.connect(), await test.connect()];
+    client.send("CONFIG SET timeout 8");
+    await asked.promise;
+    expect(await other.ask("CLIENT", "KILL", "TYPE", "normal")).toBe(":1\r\n");
+    verdict.resolve(null);
+    await expect.poll(() => values.get("timeout")).toBe("8");
   });
 
   it("SET waits for asynchronous validation, and changes nothing if it fails", async () => {
@@ -420,18 +433,18 @@ describe("CONFIG", () => {
       settings: { ...settings, prepare: () => verdict.promise },
     });
     const client = await test.connect();
-    const before = values.get("maxmemory");
-    const refused = client.ask("CONFIG", "SET", "maxmemory", "9");
+    const before = values.get("timeout");
+    const refused = client.ask("CONFIG", "SET", "timeout", "9");
     verdict.resolve("ERR CONFIG SET failed - the file is not good");
     expect(await refused).toBe("-ERR CONFIG SET failed - the file is not good\r\n");
-    expect(values.get("maxmemory")).toBe(before);
+    expect(values.get("timeout")).toBe(before);
 
     verdict = Promise.withResolvers();
-    const accepted = client.ask("CONFIG", "SET", "maxmemory", "9");
-    expect(values.get("maxmemory")).toBe(before);
+    const accepted = client.ask("CONFIG", "SET", "timeout", "9");
+    expect(values.get("timeout")).toBe(before);
     verdict.resolve(null);
     expect(await accepted).toBe("+OK\r\n");
-    expect(values.get("maxmemory")).toBe("9");
+    expect(values.get("timeout")).toBe("9");
   });
 });
 

@@ -64,7 +64,10 @@ export class Evictor extends ReplicaPart<EvictionContext> {
 
   constructor(replica: EvictionContext) {
     super(replica);
-    this.limits = new MemoryLimits(replica.limits.maxMemoryBytes);
+    this.limits = new MemoryLimits(
+      replica.limits.maxMemoryBytes,
+      () => replica.machine.settings.current.maxMemoryBytes,
+    );
     this.#spiller = new Spiller(replica, this.limits);
     this.#promoter = new Promoter(replica);
     this.samples = replica.limits.maxMemorySamples;
@@ -123,7 +126,8 @@ export class Evictor extends ReplicaPart<EvictionContext> {
       if (movable.length > 0) return this.#choose(movable, true);
       if (spiller.canSpill) return;
     }
-    if (needed > 0) this.#choose(this.#draw(needed), false);
+    // A starting leader may still be applying a part of the log in which `maxmemory` was lower.
+    if (needed > 0 && this.replica.service.isCaughtUp) this.#choose(this.#draw(needed), false);
   }
 
   #choose(candidates: readonly Candidate[], spills: boolean): void {
@@ -144,14 +148,13 @@ export class Evictor extends ReplicaPart<EvictionContext> {
     if (!this.#hasLimit() && cold.segments.count === 0) return;
     const { own } = this.limits;
     const usedBytes = dataBytes + this.indexBytes() + own - this.#dataBytesOf(own);
-    if (this.limits.isDue(usedBytes, this.replica.monotonicMs())) {
-      this.replica.send(leader, { kind: "memoryLimit", bytes: this.limits.own });
-    }
+    const report = this.limits.dueReport(usedBytes, this.replica.monotonicMs());
+    if (report !== null) this.replica.send(leader, report);
   }
 
   receive(from: NodeId, payload: EvictionWord): void {
-    if (payload.kind === "memoryLimit") {
-      return this.limits.heard(from, payload.bytes, this.replica.monotonicMs());
+    if (payload.kind === "memoryLimit" || payload.kind === "memoryCapacity") {
+      return this.limits.heard(from, payload, this.replica.monotonicMs());
     }
     if (payload.kind === "popularValues") return this.#promoter.receive(payload.report);
     if (payload.kind === "useQuestion") {

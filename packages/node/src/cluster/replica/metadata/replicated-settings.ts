@@ -1,8 +1,8 @@
 /** This node's view of the cluster-wide settings, which it changes through internal writes. */
 import {
-  agreedName,
   defaultAgreedSettings,
   levelOfField,
+  settingsWords,
   type AgreedSettings,
 } from "../../../engine/commands/agreed-settings.ts";
 import type { DefaultConsistency } from "../../../engine/commands/arguments/consistency-levels.ts";
@@ -76,8 +76,7 @@ export class ReplicatedSettings extends ReplicaPart {
     actorId: number,
     done: (errorText: string | null) => void,
   ): void {
-    const words = changes.flatMap(([field, text]) => [agreedName(field), text]);
-    const record = encodeInternalWrite(name, words);
+    const record = encodeInternalWrite(name, settingsWords(changes));
     this.replica.propose(record, (outcome) => done(errorOf(outcome)), { userId: actorId });
   }
 }

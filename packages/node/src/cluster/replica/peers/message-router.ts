@@ -57,6 +57,7 @@ export function routeMessage(
     case "chunkBytes":
       return replica.snapshots.fetcher.answered(from, payload);
     case "memoryLimit":
+    case "memoryCapacity":
     case "popularValues":
     case "useQuestion":
     case "useAnswer":

@@ -13,6 +13,8 @@ import {
 import { NODE_ACTOR_ID } from "../../../engine/state-machine/batch.ts";
 import type { InternalOutcome } from "../context/internal-client.ts";
 import { LOADING } from "../../../engine/commands/error-texts.ts";
+import { SHARDS_NOT_UPGRADED } from "../../../engine/commands/shared-level.ts";
+import { configuresAtOnce } from "../../../engine/replay/level-rules.ts";
 import type { PeerPayload } from "../transport.ts";
 import type { ShardActor } from "../../../engine/shards/shard-state.ts";
 import { Freshness, type Confirmation } from "./freshness.ts";
@@ -129,6 +131,8 @@ export class UsersAccess extends Freshness implements AccessState {
     actor: ShardActor,
     done: (outcome: UsersOutcome) => void,
   ): void {
+    if (proposal.alongWith !== undefined && !configuresAtOnce(this.#replica.machine.members.level))
+      return done({ ok: false, errorText: SHARDS_NOT_UPGRADED });
     const record = encodeUsersWrite(proposal);
     this.#replica.propose(record, (outcome) => this.#applied(proposal, outcome, done), actor);
   }

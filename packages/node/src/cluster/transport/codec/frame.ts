@@ -90,6 +90,7 @@ export const FrameKind = {
   LeaseGrant: 82,
   SegmentRead: 83,
   SegmentBytes: 84,
+  MemoryCapacity: 85,
 } as const;
 export type FrameKind = (typeof FrameKind)[keyof typeof FrameKind];
 

@@ -117,6 +117,7 @@ const LAYOUTS: Layouts = {
   ],
   probeKey: [FrameKind.ProbeKey, { term: COUNT, serial: COUNT, secret: PROBE_SECRET }],
   memoryLimit: [FrameKind.MemoryLimit, { bytes: COUNT }],
+  memoryCapacity: [FrameKind.MemoryCapacity, { bytes: COUNT }],
   popularValues: [FrameKind.PopularValues, { report: REMAINING_BYTES }],
   useQuestion: [FrameKind.UseQuestion, { requestId: COUNT, question: REMAINING_BYTES }],
   useAnswer: [FrameKind.UseAnswer, { requestId: COUNT, answer: REMAINING_BYTES }],

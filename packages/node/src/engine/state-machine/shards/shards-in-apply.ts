@@ -4,7 +4,7 @@
  * slots that each shard claims to hold, for example after a restore from a backup.
  */
 import type { User, UsersChange, UserTable } from "@ferrite/acl";
-import { isSharedSetting } from "../../commands/agreed-settings.ts";
+import { isSharedSetting, MAX_MEMORY } from "../../commands/agreed-settings.ts";
 import { sharedLevel } from "../../commands/shared-level.ts";
 import { LEVEL_0_2, LEVEL_0_3 } from "../../feature-level.ts";
 import * as maps from "../../shards/map-changes.ts";
@@ -47,7 +47,7 @@ import {
   type ShardWrite,
   type IsolationWrite,
 } from "./shard-writes.ts";
-import { hasShardRepair, sharesAllSettings } from "../../replay/level-rules.ts";
+import { configuresAtOnce, hasShardRepair, sharesAllSettings } from "../../replay/level-rules.ts";
 import type { ClusterSettings } from "../cluster-settings.ts";
 import { NODE_ONLY } from "../write-check.ts";
 import { NODE_ACTOR_ID } from "../batch.ts";
@@ -310,7 +310,8 @@ function copy(machine: ReplicatedState, write: CopyWrite, index: number): StepOu
   ) {
     const { sharedSettings = [] } = shards.record!.map;
     const isCopied = (name: string): boolean =>
-      joins || isSharedSetting(name) || sharedSettings.includes(name);
+      (name !== MAX_MEMORY || configuresAtOnce(machine.members.level)) &&
+      (joins || isSharedSetting(name) || sharedSettings.includes(name));
     const { words } = settings;
     machine.settings.copyShared(words.filter((_word, at) => isCopied(words[at - (at % 2)])));
     shards.update({ settingsRevision: settings.revision });

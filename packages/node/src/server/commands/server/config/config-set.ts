@@ -1,3 +1,4 @@
+import type { NewCommandsPolicy } from "@ferrite/acl";
 import { edge, type LaterContext } from "../../edge-command.ts";
 import type { EdgeCommand } from "../../../../engine/commands/command.ts";
 import type { Reply } from "../../../../engine/resp/reply.ts";
@@ -5,12 +6,21 @@ import { isIncomplete } from "../../../../cluster/shards/shards-view.ts";
 import {
   agreedField,
   KEYSPACE_EVENTS,
+  MAX_MEMORY,
+  settingsWords,
   SHARED_FIELDS,
 } from "../../../../engine/commands/agreed-settings.ts";
 import type { AgreedChange } from "../../../../cluster/replica/metadata/replicated-settings.ts";
 import { SYNTAX_ERROR } from "../../../../engine/commands/error-texts.ts";
 import { secretSettings } from "../../../../engine/commands/secret-arguments.ts";
 import { readEventClasses } from "../../../../engine/commands/key-event.ts";
+import { sharedLevel } from "../../../../engine/commands/shared-level.ts";
+import { RELEASED_LEVEL } from "../../../../engine/feature-level.ts";
+import { configuresAtOnce } from "../../../../engine/replay/level-rules.ts";
+import {
+  InternalWrite,
+  usersWriteWords,
+} from "../../../../engine/state-machine/internal-writes.ts";
 import { answerLater } from "../../replies.ts";
 
 /** Matches the part of a quoted name that Redis omits from an error: from a zero byte to the closing quote. */
@@ -20,7 +30,7 @@ export const configSet: EdgeCommand = edge("config|set", "server", {
   answersLater: true,
   summary: "Changes settings",
   differs:
-    "cluster-wide settings change on all nodes of all shards " +
+    "`maxmemory` and the cluster-wide settings change on all nodes of all shards " +
     "([configuration.md](configuration.md#collections-and-eviction)); a setting that would have " +
     "no effect in Ferrite is rejected with an explanation",
   complexity: "O(N) where N is the number of settings given",
@@ -41,119 +51,147 @@ export const configSet: EdgeCommand = edge("config|set", "server", {
     }
     const blocked = context.server.audit.refusal();
     if (blocked !== null && !isAuditPolicyChange(pairs)) return reply.error(blocked);
-    const preparing = context.server.settings.prepare(pairs);
-    if (preparing !== null) return setPrepared(context, pairs, preparing);
-    if (ofCluster(pairs).length === 0) return finish(context, reply, pairs);
-    return setInCluster(context, pairs);
+    return set(context, pairs);
   },
 });
 
 const USER_GONE = "NOPERM your user was deleted; nothing was changed";
+const REQUIREPASS = "requirepass";
+const NEW_COMMANDS = "acl-new-commands";
 
 type Pairs = readonly (readonly [string, string])[];
-
-/** Waits until the files that the settings name are validated. If one is invalid, nothing changes. */
-function setPrepared(context: LaterContext, pairs: Pairs, preparing: Promise<string | null>): void {
-  const { server, client } = context;
-  const answer = answerLater(context);
-  void preparing
-    .then(async (problem) => problem ?? (await replicate({ server, client }, ofCluster(pairs))))
-    .then((problem) => {
-      answer((reply) => {
-        if (problem === null || isIncomplete(problem))
-          return finish({ server, client }, reply, pairs, problem);
-        record({ server, client }, pairs, problem);
-        return reply.error(problem.replace(REST_OF_NAME, "$1"));
-      });
-    });
-}
+type Server = LaterContext["server"];
+type Caller = Pick<LaterContext, "server" | "client">;
 
 /** An administrator must be able to change `audit-on-failure` while the audit log is unwritable. */
 function isAuditPolicyChange(pairs: Pairs): boolean {
   return pairs.every(([name]) => name.toLowerCase() === "audit-on-failure");
 }
 
-function isOfUsers(name: string): boolean {
-  return ["requirepass", "acl-new-commands"].includes(name.toLowerCase());
-}
-
-function ofCluster(pairs: Pairs): Pairs {
-  return pairs.filter(
-    ([name]) =>
-      name.toLowerCase() === KEYSPACE_EVENTS || isOfUsers(name) || agreedField(name) !== undefined,
-  );
-}
-
-/** Changes the cluster-wide settings before the local ones, because only the former can fail after validation. */
-function setInCluster(context: LaterContext, pairs: Pairs): void {
+/** Validates all pairs, commits the cluster-wide ones and then changes this node's, because only the commit can fail after validation. */
+function set(context: LaterContext, pairs: Pairs): void {
   const { server, client } = context;
-  const problem = server.settings.check(pairs);
-  if (problem !== null) return finish(context, context.reply, pairs);
+  const caller = { server, client };
+  const before = pairs.map(([name]) => server.settings.get(name) ?? "");
+  const isAtOnce = isUpgraded(server);
+  const isClusterLimit = (name: string): boolean => isAtOnce && name.toLowerCase() === MAX_MEMORY;
+  const shared = pairs.filter(([name]) => isClusterWide(name) || isClusterLimit(name));
+  // A node derives its own limit from the cluster's when it applies the entry.
+  const own = pairs.filter(([name]) => !isClusterLimit(name)).map(withoutPassword);
+  const finish = (errorText: string | null): string | null => {
+    const problem =
+      errorText === null || isIncomplete(errorText) ? server.settings.set(own) : errorText;
+    record(caller, pairs, problem, before);
+    return problem?.replace(REST_OF_NAME, "$1") ?? errorText;
+  };
+  const invalid = server.settings.check(pairs);
+  const preparing = server.settings.prepare(pairs);
+  if (invalid !== null || (preparing === null && shared.length === 0))
+    return replyWith(context.reply, finish(invalid));
   const answer = answerLater(context);
-  void replicate({ server, client }, ofCluster(pairs)).then((errorText) => {
-    answer((reply) => {
-      if (errorText === null || isIncomplete(errorText))
-        finish({ server, client }, reply, pairs, errorText);
-      else reply.error(errorText);
-    });
-  });
+  const change = async (): Promise<void> => {
+    const problem = preparing === null ? null : await preparing;
+    // The change is completed even if its client has disconnected meanwhile.
+    const errorText = finish(
+      problem ?? (await (isAtOnce ? commit : commitInSteps)(caller, shared)),
+    );
+    answer((reply) => replyWith(reply, errorText));
+  };
+  return void change();
+}
+
+function replyWith(reply: Reply, errorText: string | null): void {
+  if (errorText === null) reply.ok();
+  else reply.error(errorText);
+}
+
+/** False during an upgrade from release 0.4.0. A cluster that is still forming has no such member. */
+function isUpgraded({ replica, shards }: Server): boolean {
+  const map = shards.slots.record?.map;
+  const ownLevel = replica.membership.featureLevel();
+  const level = Math.min(
+    ownLevel,
+    shards.firstShardLevel ?? Infinity,
+    map === undefined ? Infinity : sharedLevel(map),
+  );
+  return configuresAtOnce(level) || ownLevel < RELEASED_LEVEL;
+}
+
+function isOfUsers(name: string): boolean {
+  return [REQUIREPASS, NEW_COMMANDS].includes(name.toLowerCase());
+}
+
+function isClusterWide(name: string): boolean {
+  return (
+    name.toLowerCase() === KEYSPACE_EVENTS || isOfUsers(name) || agreedField(name) !== undefined
+  );
 }
 
 /** The cluster stores the password's hash. The node's settings only record that one is set. */
 function withoutPassword(pair: Pairs[number]): Pairs[number] {
   const [name, value] = pair;
-  return name.toLowerCase() === "requirepass" && value !== "" ? [name, "(set)"] : pair;
+  return name.toLowerCase() === REQUIREPASS && value !== "" ? [name, "(set)"] : pair;
+}
+
+/** Commits cluster-wide pairs in one log entry. */
+async function commit({ server, client }: Caller, pairs: Pairs): Promise<string | null> {
+  const { access } = server;
+  const valueOf = (wanted: string): string | undefined =>
+    pairs.find(([name]) => name.toLowerCase() === wanted)?.[1];
+  const changes = agreedChanges(server, pairs);
+  const password = valueOf(REQUIREPASS);
+  const policy = valueOf(NEW_COMMANDS)?.toLowerCase() as NewCommandsPolicy | undefined;
+  const others: (readonly string[])[] = [];
+  if (changes.length > 0) others.push([InternalWrite.ChangeSettings, ...settingsWords(changes)]);
+  if (password !== undefined) {
+    if (policy !== undefined) others.push(usersWriteWords(access.policyProposal(policy)));
+    return access.setRequirepass(password, client, others);
+  }
+  if (policy !== undefined) return access.setNewCommandsPolicy(policy, client, others);
+  if (changes.length === 0) return null;
+  const user = client.user === null ? undefined : access.users().get(client.user);
+  return user === undefined ? USER_GONE : changeClusterSettings(server, changes, user.id);
 }
 
 /**
- * Changes the cluster-wide settings together and then the ACL settings, up to the first failure. A change that reached
- * only some shards does not count as a failure.
+ * Release 0.4.0 needs an entry for the settings and one for each change of users. This stops at the first failure. A change that
+ * reached only some shards does not count as one.
  */
-async function replicate(
-  { server, client }: Pick<LaterContext, "server" | "client">,
-  pairs: Pairs,
-): Promise<string | null> {
+async function commitInSteps(caller: Caller, pairs: Pairs): Promise<string | null> {
   const ofUsers = pairs.filter(([name]) => isOfUsers(name));
-  let incomplete =
-    ofUsers.length < pairs.length ? await replicateSettings({ server, client }, pairs) : null;
-  if (incomplete !== null && !isIncomplete(incomplete)) return incomplete;
-  for (const [name, value] of ofUsers) {
-    const errorText =
-      name.toLowerCase() === "requirepass"
-        ? await server.access.setRequirepass(value, client)
-        : await server.access.setNewCommandsPolicy(
-            value.toLowerCase() === "deny" ? "deny" : "allow",
-            client,
-          );
+  const settings = pairs.filter(([name]) => !isOfUsers(name));
+  let incomplete: string | null = null;
+  for (const step of [settings, ...ofUsers.map((pair) => [pair])]) {
+    const errorText = await commit(caller, step);
     if (errorText !== null && !isIncomplete(errorText)) return errorText;
     incomplete = errorText ?? incomplete;
   }
   return incomplete;
 }
 
-async function replicateSettings(
-  { server, client }: Pick<LaterContext, "server" | "client">,
-  pairs: Pairs,
-): Promise<string | null> {
-  const user = client.user === null ? undefined : server.access.users().get(client.user);
-  if (user === undefined) return USER_GONE;
-  const changes = pairs.flatMap(([name, text]): AgreedChange[] => {
+function agreedChanges(server: Server, pairs: Pairs): readonly AgreedChange[] {
+  return pairs.flatMap(([name, text]): AgreedChange[] => {
     if (name.toLowerCase() === KEYSPACE_EVENTS)
       return [["keyspaceEvents", String(readEventClasses(text))]];
-    const field = agreedField(name);
+    const field = name.toLowerCase() === MAX_MEMORY ? "maxMemoryBytes" : agreedField(name);
     // Replicate the canonical text, with units and case normalized by this node.
     return field === undefined ? [] : [[field, server.settings.printed(name, text)]];
   });
-  return changeClusterSettings(server, changes, user.id);
 }
 
-/** Commits cluster-wide settings, for CONFIG SET and for a node whose configuration has changed. */
+/**
+ * Commits cluster-wide settings, for CONFIG SET and for a node whose configuration has changed. Resolves when every member in contact
+ * with its leader has them.
+ */
 export async function changeClusterSettings(
-  server: LaterContext["server"],
+  server: Server,
   changes: readonly AgreedChange[],
   userId: number,
 ): Promise<string | null> {
-  const sharesAll = server.shards.slots.record?.map.sharedSettings !== undefined;
+  const map = server.shards.slots.record?.map;
+  // A shard keeps some settings to itself before it has joined, and while its map is that of release 0.3.0.
+  const sharesAll =
+    map === undefined ? !server.shards.isSecondary : map.sharedSettings !== undefined;
   const shared = changes.filter(
     ([field]) => sharesAll || SHARED_FIELDS.some((other) => other === field),
   );
@@ -172,30 +210,11 @@ export async function changeClusterSettings(
   return ownError ?? sharedError;
 }
 
-/** Changes this node's settings, writes the audit records and replies. `incomplete` is the error that replaces OK. */
-function finish(
-  { server, client }: Pick<LaterContext, "server" | "client">,
-  reply: Reply,
-  pairs: Pairs,
-  incomplete: string | null = null,
-): void {
-  const before = valuesOf(server, pairs);
-  const problem = server.settings.set(pairs.map(withoutPassword));
-  record({ server, client }, pairs, problem, before);
-  if (problem !== null) reply.error(problem.replace(REST_OF_NAME, "$1"));
-  else if (incomplete !== null) reply.error(incomplete);
-  else reply.ok();
-}
-
-function valuesOf(server: LaterContext["server"], pairs: Pairs): readonly string[] {
-  return pairs.map(([name]) => server.settings.get(name) ?? "");
-}
-
 function record(
-  { server, client }: Pick<LaterContext, "server" | "client">,
+  { server, client }: Caller,
   pairs: Pairs,
   problem: string | null,
-  before: readonly string[] = valuesOf(server, pairs),
+  before: readonly string[],
 ): void {
   pairs.forEach(([name, after], index) => {
     const change = { name: name.toLowerCase(), before: before[index], after };

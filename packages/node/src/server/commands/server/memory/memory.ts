@@ -28,7 +28,7 @@ const SMALL_BYTES = 64 * 1024 * 1024;
 export function memoryReport(server: ServerView): string {
   const { used, peak, searchIndexes, process, clients } = memoryFigures(server);
   const { dataBytes, usedBytes } = server.replica.keyspace;
-  const limit = Number(server.settings.get("maxmemory") ?? 0);
+  const limit = server.config().maxMemoryBytes;
   const found: string[] = [];
   // With tiering, the memory is meant to be nearly full.
   const { maxDiskBytes, isExhausted } = server.replica.tiering();
