@@ -1,5 +1,7 @@
 /** Tests the addresses to which a sharded cluster redirects its clients, and how sharding affects Sentinel clients. */
-import { readFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { Cluster } from "ioredis";
 import { expect, onTestFinished, test } from "vitest";
 import { FERRITE, type TestCluster } from "../harness/cluster.ts";
 import { freePorts } from "../harness/free-ports.ts";
@@ -71,4 +73,30 @@ test("adding a shard, which ends service for Sentinel clients, is refused until 
     .poll(master)
     .toMatchObject({ text: expect.stringContaining("is sharded") as unknown });
   expect(await add()).toMatchObject({ exitCode: 0 });
+});
+
+test("the CLI does not take a cluster port for a sharded cluster, and a client on that port follows its keys once there are shards", async () => {
+  const cluster = new ShardedCluster();
+  onTestFinished(() => cluster.close());
+  const first = await cluster.prepareShard({ hasClusterPorts: true });
+  await cluster.startShard(0);
+  await first.newestLevel();
+  const [port] = first.clusterPorts;
+  const client = new Cluster([{ host: "127.0.0.1", port }]);
+  onTestFinished(() => client.disconnect());
+  expect(await client.set("a", "1")).toBe("OK");
+
+  // The manual's backup user may not run FERRITE.STATUS, which would say whether there are shards.
+  await first.call(0, ..."ACL SETUSER backup on >secret +ferrite.backup +ping %R~*".split(" "));
+  const passwordFile = join(first.directory, "backup.password");
+  writeFileSync(passwordFile, "secret", { mode: 0o600 });
+  const login = ["--port", String(port), "--user", "backup", "--login-password-file", passwordFile];
+  const backup = [FERRITE, "backup", join(first.directory, "backup"), ...login];
+  expect(await runProgram(process.execPath, backup)).toMatchObject({ exitCode: 0 });
+
+  await cluster.addShard();
+  await cluster.rebalance();
+  expect(await cluster.ownerOf("a")).toBe(1);
+  expect(await client.get("a")).toBe("1");
+  expect(await client.incr("b")).toBe(1);
 });

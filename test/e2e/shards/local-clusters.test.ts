@@ -95,3 +95,16 @@ it("startCluster serves a Redis Cluster client right away, and keeps the data wh
   await expect(start(2)).rejects.toThrow("dir contains shard 2");
   await expect(startCluster({ shards: 6 })).rejects.toThrow("shards must be from 1 to 5");
 });
+
+it("startCluster without shards has `urls` for a cluster client, and a standalone server at `url`", async () => {
+  const cluster = await startCluster({ nodes: 1 });
+  onTestFinished(() => cluster.stop());
+  const client = await createCluster({ rootNodes: cluster.urls.map((url) => ({ url })) }).connect();
+  try {
+    expect(await client.set(LOW_KEY, "1")).toBe("OK");
+  } finally {
+    await client.close();
+  }
+  expect(await call(cluster.nodes[0].port, "GET", LOW_KEY)).toBe("1");
+  expect(await call(cluster.nodes[0].port, "CLUSTER", "SLOTS")).toBeInstanceOf(RespError);
+});

@@ -87,8 +87,8 @@ function greet(
     mode,
     role: mode === "sentinel" ? undefined : role,
     modules: [],
-    availability_zone: zone === "" ? undefined : zone,
     // The CLI reads this if its user may not run FERRITE.STATUS.
     ferrite_sharded: mode === "cluster" && !server.shards.isSharded ? "no" : undefined,
+    availability_zone: zone === "" ? undefined : zone,
   });
 }
