@@ -5,6 +5,7 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseConfig, startNode, type NodeConfig, type NodeHandle } from "@ferrite/node";
+import { pino } from "pino";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { freePorts } from "../harness/free-ports.ts";
 import { RespClient, type RespValue } from "../harness/resp-client.ts";
@@ -159,7 +160,7 @@ it("a member that lost its disk rejoins under the same name with a new node ID, 
   expect(String(ended)).toMatch(/was removed from cluster .* empty data directory/);
 });
 
-it("a single-node cluster grows to three nodes, and its original node then restarts with peers configured", async () => {
+it("a single-node cluster grows to three nodes, and its original node restarts with peers configured, but founds no second cluster after it has lost its disk", async () => {
   const addresses = await freeAddresses(NAMES);
   const alone = await configuration("node-1", addresses, { peers: "" });
   const first = await start(alone);
@@ -178,7 +179,43 @@ it("a single-node cluster grows to three nodes, and its original node then resta
   const again = await start(await configuration("node-1", addresses));
   await eventually(again, ["SET", "k", "2"], "OK");
   await eventually(nodes[1], ["GET", "k"], "2");
+  await stop(again);
+  rmSync(dataOf("node-1"), { recursive: true });
+  await expectToWait(alone, /says that \\"node-1\\" is a member of cluster .* set peers or seeds/);
+  await eventually(await start(await configuration("node-1", addresses)), ["GET", "k"], "2");
 });
+
+/** Starts a node that must log why it founds no cluster, and stops it after the time in which it would have done so. */
+async function expectToWait(config: NodeConfig, reason: RegExp): Promise<void> {
+  const lines: string[] = [];
+  const stopping = new AbortController();
+  const logger = pino({}, { write: (line) => lines.push(line) });
+  const starting = startNode({ config, logger, signal: stopping.signal });
+  await expect.poll(() => lines.join(""), POLL_OPTIONS).toMatch(reason);
+  setTimeout(() => stopping.abort(), 2000);
+  await expect(starting).rejects.toThrow("stopped before its cluster was formed");
+}
+
+it.each([1, 3])(
+  "%i founders with a founded-file that lose all disks wait until those files are deleted",
+  async (count) => {
+    const names = NAMES.slice(0, count);
+    const addresses = await freeAddresses(names);
+    const fileOf = (name: string): string => join(fixture.directory, name, "founded");
+    const configs = await Promise.all(
+      names.map((name) => configuration(name, addresses, { "founded-file": fileOf(name) })),
+    );
+    const nodes = await Promise.all(configs.map((config) => start(config)));
+    await Promise.all(nodes.map((node) => stop(node)));
+    for (const name of names) rmSync(dataOf(name), { recursive: true });
+    await Promise.all(
+      configs.map((config) => expectToWait(config, /is empty, but .* `ferrite restore`/)),
+    );
+    for (const name of names) rmSync(fileOf(name));
+    const [next] = await Promise.all(configs.map((config) => start(config)));
+    expect(next.clusterId).not.toBe(nodes[0].clusterId);
+  },
+);
 
 it("after two of three nodes are removed, the remaining node restarts with or without peers, and a new node can join it", async () => {
   const { nodes, addresses } = await trio();

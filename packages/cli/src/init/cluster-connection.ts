@@ -2,12 +2,13 @@
 import { join } from "node:path";
 import { isThere } from "@ferrite/node/text-files";
 import type { Command } from "commander";
+import { KEY_MODE, replaceFile } from "../certs/certificate-files.ts";
 import { newLayout } from "../certs/directory-layout.ts";
 import { parseLocation, type ConnectionFlags } from "../connection/connection-options.ts";
 import { openSession } from "../connection/operator-login.ts";
 import type { World } from "../world.ts";
 import { readPlan, type Machine } from "./cluster-plan.ts";
-import { CLIENT_AUTHORITY, passwordFile } from "./folder-layout.ts";
+import { CLIENT_AUTHORITY, FOUNDED_FILE, passwordFile } from "./folder-layout.ts";
 import { expected } from "../errors.ts";
 
 /** How long a machine may take to accept the login before the next one is tried. */
@@ -44,6 +45,21 @@ export async function useClusterFolder(command: Command, world: World): Promise<
   return true;
 }
 
+/** The cluster has accepted a login. From then on, a founder that is installed again must not found another. */
+async function noteFounded(world: World, machines: readonly Machine[]): Promise<void> {
+  const folder = world.workingDirectory;
+  for (const { name, isFounder } of machines) {
+    const file = join(folder, name, FOUNDED_FILE);
+    if (!isFounder || isThere(file) || !isThere(join(folder, name))) continue;
+    const text = "The cluster exists, so this machine founds no other.\n";
+    await replaceFile(file, text, KEY_MODE).catch((error: unknown) =>
+      world.complain(
+        `warning: the folder cannot record that its cluster exists: ${(error as Error).message}`,
+      ),
+    );
+  }
+}
+
 /** The first machine that replies to a login, even with a refusal. */
 async function servingMachine(
   world: World,
@@ -54,6 +70,7 @@ async function servingMachine(
     const attempt = { ...flags, host: machine.address, timeout: ATTEMPT_TIMEOUT_MS };
     const failure = await openSession(world, attempt).then((session) => session.close(), expected);
     if (failure?.code === "interrupted") throw failure;
+    if (failure === undefined) await noteFounded(world, machines);
     if (failure?.code !== "unreachable") return machine;
   }
   return undefined;

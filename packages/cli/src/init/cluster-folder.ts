@@ -251,8 +251,15 @@ function summary(
     before !== null &&
     takesBackups(machine) &&
     backupUnit(before, machine) !== backupUnit(plan, machine);
+  // A founder that was alone has no seeds yet, and needs them if it loses its disk.
+  const getsSeeds = (machine: Machine): boolean =>
+    before !== null && seedsOf(before, machine) === "" && seedsOf(plan, machine) !== "";
   const installed = plan.machines.filter(
-    (machine) => added.length === 0 || added.includes(machine) || hasNewSchedule(machine),
+    (machine) =>
+      added.length === 0 ||
+      added.includes(machine) ||
+      hasNewSchedule(machine) ||
+      getsSeeds(machine),
   );
   const lines = installed.map(
     (machine) =>

@@ -5,6 +5,8 @@ export const CLIENT_AUTHORITY = "certs";
 /** The CA that signs only the certificates with which nodes authenticate each other. */
 export const PEER_AUTHORITY = "peer-certs";
 export const SECRETS = "secrets";
+/** In a founder's folder, once its cluster exists. See the setting `founded-file`. */
+export const FOUNDED_FILE = "founded";
 
 export function passwordFile(user: string): string {
   return `${SECRETS}/${user}.password`;

@@ -1,6 +1,7 @@
 /** The text of the files in a machine's folder: its configuration, its systemd units and the script that installs them. */
 import { formatHostPort, quoteWord } from "@ferrite/node/config";
 import { archiverOf, type ClusterPlan, type Machine } from "./cluster-plan.ts";
+import { FOUNDED_FILE } from "./folder-layout.ts";
 
 const PEER_PORT = 16_379;
 export const BACKUPS_DEFAULT = "/var/lib/ferrite-backups";
@@ -14,10 +15,11 @@ export function configurationOf(plan: ClusterPlan, machine: Machine): string {
     plan.machines.filter((each) => each.shard === shard && each.isFounder);
   const founders = foundersIn(machine.shard).map(({ name }) => name);
   const firstShard = foundersIn(0).map((each) => `${each.name}=${peerAddress(each)}`);
-  const isAlone = machine.isFounder && founders.length === 1;
   const membership = [
-    ...(isAlone ? [] : ["seeds-file seeds"]),
-    ...(machine.isFounder && !isAlone ? [`expected-members ${founders.join(",")}`] : []),
+    "seeds-file seeds",
+    ...(machine.isFounder
+      ? [`expected-members ${founders.join(",")}`, `founded-file ${FOUNDED_FILE}`]
+      : []),
     ...(machine.shard === 0
       ? []
       : [`shard-id ${machine.shard}`, `first-shard ${firstShard.join(",")}`]),
@@ -187,6 +189,7 @@ for file in ferrite.conf at-rest.key backup.key backup.password; do
   fi
 done
 for file in *.pem *.crl seeds; do put "$file"; done
+if [ -e ${FOUNDED_FILE} ]; then put ${FOUNDED_FILE}; fi
 install -m 644 ferrite.service ferrite-backup.service /etc/systemd/system/
 ${directory}systemctl daemon-reload
 systemctl enable --now ferrite

@@ -154,9 +154,15 @@ describe("ferrite init", () => {
     expect(read("a/seeds")).toBe("10.0.0.2:16379 # b\n");
   });
 
-  it("configures a single machine without seeds or expected members, so that the machine forms a cluster alone", async () => {
+  it("lets a single machine found its cluster once, and installs it again when it gets seeds", async () => {
     await init("only=10.0.0.1");
-    expect(configOf("only")).toMatchObject({ seedsFile: null, expectedMembers: null });
+    expect(configOf("only")).toMatchObject({
+      seedsFile: join(folder, "only/seeds"),
+      expectedMembers: ["only"],
+      foundedFile: join(folder, "only/founded"),
+    });
+    expect(await init("b=10.0.0.2")).toContain("sh only/install.sh");
+    expect(await init("c=10.0.0.3")).not.toContain("sh only/install.sh");
   });
 
   it("copies a renewed certificate to its machine's folder, and needs the CA's passphrase only to sign a new certificate", async () => {

@@ -54,6 +54,8 @@ export function crossCheck(
   }
   if (hasPeersOrSeeds(config)) checkPeers(config, report);
   if (config.expectedMembers !== null) checkExpectedMembers(config, report);
+  if (config.foundedFile?.startsWith(`${config.dataDir}/`) === true)
+    report("foundedFile", "must be outside dir, because it has to outlast the data directory");
   if (hasPeerPort(config)) checkPeerTls(config, report);
   if (config.shardId !== 0 && config.firstShard.length === 0 && config.firstShardFile === null) {
     report("shardId", "needs first-shard, the nodes that this group asks to join");
@@ -193,6 +195,16 @@ function checkExpectedMembers(config: NodeConfig, report: Report): void {
   const { expectedMembers, nodeName } = config;
   if (!hasPeersOrSeeds(config)) {
     report("expectedMembers", "needs seeds or peers to find the other nodes");
+  }
+  if (
+    typeof expectedMembers === "object" &&
+    expectedMembers?.length === 1 &&
+    config.foundedFile === null
+  ) {
+    report(
+      "expectedMembers",
+      "needs founded-file with a single name, or the founder could form a second cluster after losing its disk",
+    );
   }
   if (typeof expectedMembers === "number" && numberedNames(nodeName, expectedMembers) === null) {
     report(

@@ -2,7 +2,7 @@
 import type { NodeConfig } from "./node-config.ts";
 import { formatSeed } from "./seed.ts";
 
-type Membership = Pick<
+export type Membership = Pick<
   NodeConfig,
   "nodeName" | "peers" | "seeds" | "seedsFile" | "expectedMembers"
 >;
@@ -48,4 +48,10 @@ export function numberedNames(name: string, count: number): readonly string[] | 
   if (match === null) return null;
   const [, before = "", after = ""] = match;
   return Array.from({ length: count }, (_, index) => `${before}${index}${after}`);
+}
+
+/** Whether the node is the only founder. Its seeds then matter only once other nodes have joined. */
+export function foundsAlone(config: Membership): boolean {
+  const founders = foundersOf(config);
+  return founders?.length === 1 && founders[0] === config.nodeName;
 }

@@ -46,10 +46,12 @@ export function resolvePaths(
     const text = values[field] as string | null;
     // If `dir` is at its default, the working directory comes first for every source.
     const origin = originOf("dataDir") === "default" ? "flag" : originOf(field);
-    paths[field] =
-      text === null
-        ? null
-        : place(field, text, baseDirectoriesFor(origin, dataDir, host.workingDirectory, file));
+    // The `founded-file` has to outlast the data directory, and is the same path whether or not it exists.
+    const directories =
+      field === "foundedFile"
+        ? [originOf(field) === "file" && file !== null ? dirname(file) : host.workingDirectory]
+        : baseDirectoriesFor(origin, dataDir, host.workingDirectory, file);
+    paths[field] = text === null ? null : place(field, text, directories);
   }
   return { dataDir, paths, problems };
 }

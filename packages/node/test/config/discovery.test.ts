@@ -113,7 +113,10 @@ describe("the set of founding members of a cluster", () => {
     // With one expected member, a node with an empty disk would form a second cluster.
     expect(refusalOf({ seeds, "expected-members": "1" })).toContain("between 2 and 16");
     expect(refusalOf({ seeds, "expected-members": "17" })).toContain("between 2 and 16");
-    expect(refusalOf({ seeds, "expected-members": "a" })).toContain("2 to 16 names");
+    const alone = { seeds, "expected-members": "a", dir: "/data" };
+    expect(refusalOf(alone)).toContain("needs founded-file");
+    expect(refusalOf({ ...alone, "founded-file": "/data/founded" })).toContain("outside dir");
+    expect(foundersWith({ ...alone, "founded-file": "/etc/founded" })).toEqual(["a"]);
     expect(refusalOf({ seeds, "expected-members": "a,b,a" })).toContain('"a" is named twice');
     expect(refusalOf({ seeds, "expected-members": "a,b=c" })).toContain(
       '"b=c" is not a valid node name',

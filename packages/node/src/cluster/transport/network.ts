@@ -88,6 +88,7 @@ export class PeerNetwork
     const listening = formatHostPort({ host: address.address, port: address.port });
     this.#announce = this.options.announce ?? listening;
     this.ports.logger.info({ address: this.#announce, listening }, "The peer port is open");
+    this.formation.listen();
     this.dialAll();
     this.membersChanged();
     this.#askAgain();

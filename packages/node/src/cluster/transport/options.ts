@@ -22,6 +22,8 @@ export interface PeerDiscovery {
    * this node only joins.
    */
   readonly founders: readonly string[] | null;
+  /** Why the configured founders do not apply. It is reported while the node waits. */
+  readonly foundingRefusal?: string;
   readonly seeds: SeedSource | null;
   /** The current join-token, or an empty string if there is none. */
   joinToken(): string;

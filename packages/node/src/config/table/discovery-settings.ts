@@ -50,7 +50,7 @@ export const dnsServers: ValueKind<readonly string[]> = {
 /** The number of members with ordinal names, or a list of names. Null when empty. */
 export const expectedMembers: ValueKind<number | readonly string[] | null> = {
   label: "number or names",
-  range: `${EXPECTED_MEMBERS_MIN} to ${EXPECTED_MEMBERS_MAX}`,
+  range: `${EXPECTED_MEMBERS_MIN} to ${EXPECTED_MEMBERS_MAX}, or one name`,
   manyWords: true,
   parse(value) {
     const words = splitList(value);
@@ -61,8 +61,8 @@ export const expectedMembers: ValueKind<number | readonly string[] | null> = {
     if (wrong !== undefined) return refuse(`"${wrong}" is not a valid node name`);
     const twice = words.find((word, index) => words.indexOf(word) !== index);
     if (twice !== undefined) return refuse(`"${twice}" is named twice`);
-    return words.length < EXPECTED_MEMBERS_MIN || words.length > EXPECTED_MEMBERS_MAX
-      ? refuse(`argument must be ${EXPECTED_MEMBERS_MIN} to ${EXPECTED_MEMBERS_MAX} names`)
+    return words.length > EXPECTED_MEMBERS_MAX
+      ? refuse(`argument must have at most ${EXPECTED_MEMBERS_MAX} names`)
       : accept(words);
   },
   print: (value) =>
@@ -121,6 +121,15 @@ export const DISCOVERY_SETTINGS = settingGroup("cluster", {
       "`ferrite-1` and `ferrite-2`. Otherwise, list the names: `oslo,bergen,tromso`. Use the " +
       "same value on all nodes.",
     common: true,
+  },
+  foundedFile: {
+    name: "founded-file",
+    kind: path,
+    defaultMeaning: "none",
+    about:
+      "A file outside the data directory, which the node creates once it is in a cluster. While it " +
+      "exists, a node with an empty data directory joins its cluster or waits, and never founds one. A " +
+      "relative path in a configuration file is resolved against that file's directory.",
   },
   joinToken: {
     name: "join-token",

@@ -4,12 +4,20 @@ import {
   checkRecoveredFits,
 } from "../../../src/app/startup/identity/genesis-file.ts";
 
-const NOTHING = { dataDir: "/data", peers: [], seeds: [], seedsFile: null };
+const NOTHING = {
+  dataDir: "/data",
+  peers: [],
+  seeds: [],
+  seedsFile: null,
+  nodeName: "a",
+  expectedMembers: null,
+};
 const SETTINGS = {
   nothing: NOTHING,
   certificates: NOTHING,
   peers: { ...NOTHING, peers: [{ name: "b", address: "127.0.0.1:1" }] },
   seeds: { ...NOTHING, seedsFile: "/seeds" },
+  "seeds, as the sole founder": { ...NOTHING, seedsFile: "/seeds", expectedMembers: ["a"] },
 };
 
 type Now = "alone" | "restored" | "with others";
@@ -34,6 +42,7 @@ function start(founders: string, now: Now, settings: keyof typeof SETTINGS): voi
 
 it.each([
   ["a", "alone", "nothing"],
+  ["a", "alone", "seeds, as the sole founder"],
   ["a", "restored", "seeds"],
   ["a", "with others", "certificates"],
   ["a", "with others", "peers"],

@@ -56,6 +56,8 @@ export interface WorldOptions {
    * "byCount" is a deliberate bug that takes the nodes found first.
    */
   readonly founders?: "byName" | "byCount";
+  /** Nodes have a `founded-file`, which survives the loss of a disk. "ignored" is a deliberate bug. */
+  readonly foundedFile?: "obeyed" | "ignored";
 }
 
 export class BootstrapWorld {
@@ -170,6 +172,17 @@ export class BootstrapWorld {
       if (node.genesis === null) throw new Error(`${node.name} is still out`);
       if (!voters.has(node.id)) throw new Error(`${node.name} is in, and counts for nothing`);
     }
+  }
+
+  /** Every founder loses its disk at once. */
+  wipeFounders(): void {
+    for (const node of this.#nodes) if (FOUNDERS.includes(node.name)) this.#wipe(node);
+    this.#links = [];
+  }
+
+  /** Expects that a node has stored a cluster, and that none has ever stored another. */
+  expectFoundedOnce(): void {
+    if (this.#clusters.size !== 1) throw new Error(`${this.#clusters.size} clusters were founded`);
   }
 
   #clusterIds(): ReadonlySet<string> {
@@ -400,6 +413,7 @@ export class BootstrapWorld {
     if (genesis === null) return;
     node.genesis = genesis;
     node.writing = null;
+    if (this.#options.foundedFile === "obeyed") node.expected = [];
     if (!this.#clusters.has(genesis.clusterId)) {
       this.#clusters.set(genesis.clusterId, new MembershipModel(genesis.members));
     }

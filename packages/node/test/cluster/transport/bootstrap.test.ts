@@ -162,6 +162,21 @@ describe("O06: in a simulation with random message orders, partitions, crashes a
     }
   });
 
+  /** Forms a cluster, wipes all its founders, and continues with faults. */
+  function wipeFounders(seed: number, foundedFile: "obeyed" | "ignored"): void {
+    const world = new BootstrapWorld(seed, { wild: true, foundedFile });
+    world.heal();
+    world.wipeFounders();
+    for (let step = 0; step < STEPS; step++) world.disturb();
+    world.heal();
+    world.expectFoundedOnce();
+  }
+
+  it("founders that all lose their disks found no second cluster, unless a deliberate bug ignores their founded-file", () => {
+    for (let seed = 1; seed <= 20; seed++) wipeFounders(seed, "obeyed");
+    expect(() => wipeFounders(1, "ignored")).toThrow(/clusters were founded/);
+  });
+
   it("the checks detect two clusters if a deliberate bug lets nodes form a cluster with the first peers they find", () => {
     expect(() => {
       for (let seed = 1; seed <= 300; seed++) run(seed, { wild: false, founders: "byCount" });

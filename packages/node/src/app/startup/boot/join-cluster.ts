@@ -28,6 +28,7 @@ import {
   checkGenesisFits,
   type GenesisOwner,
 } from "../identity/genesis-file.ts";
+import { foundingRefusal, noteFounded } from "../identity/founded-file.ts";
 import type { HistoryFile } from "../identity/history-file.ts";
 import { refuseSuperseded } from "../identity/promotion-files.ts";
 import { attachShardLinks } from "../../../cluster/shards/links/tls-shard-links.ts";
@@ -104,6 +105,7 @@ export async function joinCluster(node: LocalNode, hooks: JoinHooks): Promise<Cl
     const hasPeerCertificates = credentials !== null;
     checkGenesisFits({ config, hasPeerCertificates, nodeId: identity.id, genesis: known });
   }
+  const refusal = known === null ? foundingRefusal(fileSystem, config) : null;
   // The replica is created later. No payload arrives before `activate`.
   let events: TransportEvents | null = null;
   let logicalNowMs = (): number => Date.now();
@@ -127,7 +129,8 @@ export async function joinCluster(node: LocalNode, hooks: JoinHooks): Promise<Cl
       version: FERRITE_VERSION,
       peers: config.peers,
       discovery: {
-        founders: foundersOf(config),
+        founders: refusal === null ? foundersOf(config) : null,
+        ...(refusal === null ? {} : { foundingRefusal: refusal }),
         seeds,
         joinToken: () => settings.current().joinToken,
       },
@@ -146,7 +149,7 @@ export async function joinCluster(node: LocalNode, hooks: JoinHooks): Promise<Cl
       onConnected: (peer) => events?.onConnected(peer),
       onDisconnected: (peer, reason) => events?.onDisconnected(peer, reason),
     },
-    { logger, onRefused: (refusal) => hooks.onRefused(refusal) },
+    { logger, onRefused: (refused) => hooks.onRefused(refused) },
   );
   const shards = attachShardLinks(network);
   const stop = async (): Promise<void> => {
@@ -158,8 +161,10 @@ export async function joinCluster(node: LocalNode, hooks: JoinHooks): Promise<Cl
   try {
     signal?.throwIfAborted();
     await network.start();
-    const mayWait = known === null && hasPeersOrSeeds(config);
+    const mayWait =
+      known === null && (hasPeersOrSeeds(config) || refusal !== null || credentials !== null);
     const genesis = await (mayWait ? formWithProbes(network, hooks) : network.form());
+    noteFounded(fileSystem, config, logger);
     const isFounder = genesis.members.some((member) => member.id === identity.id);
     return {
       genesis,

@@ -11,7 +11,7 @@ import { getHeapStatistics } from "node:v8";
 import { promisify } from "node:util";
 import { RaftError, type NodeId } from "@ferrite/raft";
 import type { NodeConfig } from "../../../config/node-config.ts";
-import { hasPeersOrSeeds } from "../../../config/founders.ts";
+import { foundsAlone } from "../../../config/founders.ts";
 import { PEER_FRAME_OVERHEAD_BYTES } from "../../../config/table/cluster-settings.ts";
 import { ContinuousClock, machineTime } from "../../../platform/os/continuous-clock.ts";
 import {
@@ -193,7 +193,9 @@ export async function openReplica(node: JoinedNode): Promise<RunningReplica> {
       mayRepair: config.repairDamagedDisk,
       // Other nodes may have the data that this one has lost.
       hasPeers:
-        hasPeersOrSeeds(config) || genesis.members.some(({ id }) => id !== node.identity.id),
+        !foundsAlone(config) ||
+        node.history.initial.seen.length > 0 ||
+        genesis.members.some(({ id }) => id !== node.identity.id),
       logger,
     },
     { onFailure: (error) => signals.failed(error), onSpace: (lacks) => signals.space(lacks) },

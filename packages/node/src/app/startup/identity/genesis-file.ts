@@ -7,12 +7,12 @@ import { z } from "zod";
 import type { Genesis, NodeIdentity } from "../../../engine/membership/member.ts";
 import { readJsonFile, findStoredParts, writeJsonFile } from "./json-file.ts";
 import { StartError } from "../errors.ts";
-import { hasPeersOrSeeds } from "../../../config/founders.ts";
+import { foundsAlone, hasPeersOrSeeds, type Membership } from "../../../config/founders.ts";
 import type { NodeConfig } from "../../../config/node-config.ts";
 
 /** What decides whether the peer settings match the cluster in the data directory. */
 interface StartingNode {
-  readonly config: Pick<NodeConfig, "dataDir" | "peers" | "seeds" | "seedsFile">;
+  readonly config: Membership & Pick<NodeConfig, "dataDir">;
   readonly hasPeerCertificates: boolean;
   readonly nodeId: string;
   readonly genesis: Genesis;
@@ -63,7 +63,7 @@ function requirePeerSettings(node: StartingNode): void {
 }
 
 function rejectPeerSettings({ config }: StartingNode): void {
-  if (!hasPeersOrSeeds(config)) return;
+  if (foundsAlone(config)) return;
   const { peers } = config;
   const [setting, others] =
     peers.length > 0 ? ["peers", `peers names ${namesOf(peers)}`] : ["seeds", "seeds are set"];

@@ -16,7 +16,7 @@
  *
  * A joining node adopts a cluster only when a member lists it, which means that a quorum has committed its membership. A single stale
  * disk therefore cannot bind a new one. If all expected nodes lose their disks at once, they form a new cluster even if the old one
- * survives elsewhere. List one more node in `peers` than can be lost together (docs/operating/membership.md).
+ * survives elsewhere, unless a `founded-file` has taken them off the expected names.
  */
 import type { HintedMember } from "../codec/hello.ts";
 import type { Genesis, Member } from "../../../engine/membership/member.ts";

@@ -11,6 +11,9 @@ import type { PeerNetworkOptions } from "../options.ts";
 import type { PeerPorts } from "../ports.ts";
 import type { Refusal } from "../codec/refusal.ts";
 
+/** A sole founder listens for this many of the longest redial delay. */
+const LISTEN_SHARE = 1.5;
+
 type AskDecision = Extract<BootstrapDecision, { readonly kind: "ask" }>;
 
 export interface FormationOwner {
@@ -39,6 +42,11 @@ export class Formation {
   #isAsking = false;
   /** True during the first search of the seeds, which may reveal an existing cluster. */
   #isSearching: boolean;
+  /** True while a sole founder waits for the hello of a cluster that already has its name. */
+  #isListening = false;
+  /** Such a cluster has called. */
+  #isClaimed = false;
+  #cancelListening: () => void = () => undefined;
   #waiter: PromiseWithResolvers<Genesis> | null = null;
 
   constructor(owner: FormationOwner) {
@@ -107,6 +115,37 @@ export class Formation {
     }
   }
 
+  /**
+   * Call it when the peer port is open. A sole founder needs no promise of another node, so after the loss of its disk only the calls
+   * of the nodes that have joined it can keep it from founding a second cluster.
+   */
+  listen(): void {
+    const { options, ports } = this.#owner;
+    if (this.genesis !== null || this.expectedNames.join() !== options.identity.name) return;
+    this.#isListening = true;
+    this.#problem = "Checking that no existing cluster has this node's name.";
+    this.#cancelListening = ports.clock.after(
+      options.limits.reconnectDelayMaxMs * LISTEN_SHARE,
+      () => {
+        this.#isListening = false;
+        this.proceed();
+      },
+    );
+  }
+
+  /** Takes the hello of a verified node that this one does not know and has refused. */
+  calledBy({ name, genesis, members }: Hello): void {
+    const self = this.#owner.options.identity.name;
+    if (!this.#isListening || genesis === null || !members?.some((each) => each.name === self))
+      return;
+    this.#isClaimed = true;
+    this.#report(
+      `"${name}" says that "${self}" is a member of cluster ${genesis.clusterId}, so this node founds no other. ` +
+        "To rejoin, set peers or seeds to its members, and restart this node.",
+      "error",
+    );
+  }
+
   /** Called when every seed address has been tried once. */
   searched(): void {
     if (!this.#isSearching) return;
@@ -123,6 +162,7 @@ export class Formation {
     }
     const promiseBefore = state.promise;
     const decision = state.decide();
+    if (decision.kind === "form" && (this.#isListening || this.#isClaimed)) return;
     this.#isAsking = decision.kind === "ask";
     if (state.promise !== promiseBefore) {
       this.#owner.announceHello();
@@ -132,6 +172,7 @@ export class Formation {
 
   stop(): void {
     this.#stopped = true;
+    this.#cancelListening();
     this.#waiter?.reject(
       new PeerError("stopped", "The node was stopped before its cluster was formed."),
     );
@@ -150,6 +191,7 @@ export class Formation {
   }
 
   #carryOut(state: BootstrapState, decision: BootstrapDecision): void {
+    const refusal = this.#owner.options.discovery?.foundingRefusal;
     switch (decision.kind) {
       case "form":
       case "adopt":
@@ -162,7 +204,8 @@ export class Formation {
         return;
       }
       case "seek":
-        this.#report(this.#soughtText(), "info");
+        if (refusal === undefined) this.#report(this.#soughtText(), "info");
+        else this.#report(refusal, "warn");
         return;
       case "ask":
         this.#report(

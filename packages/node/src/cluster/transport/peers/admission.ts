@@ -65,6 +65,7 @@ export class Admission {
     }
     const verdict = this.#evaluate(link, hello);
     if (verdict.kind !== "refused") this.#owner.formation.observe(hello);
+    else if (verdict.refusal.reason === "unknownMember") this.#owner.formation.calledBy(hello);
     this.#act(link, hello, verdict);
   }
 

@@ -216,6 +216,7 @@ export function testConfig(overrides: Partial<NodeConfig> = {}): NodeConfig {
     clusterToken: "",
     seeds: [],
     seedsFile: null,
+    foundedFile: null,
     seedsDnsServers: [],
     expectedMembers: null,
     joinToken: "",
