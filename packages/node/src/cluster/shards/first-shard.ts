@@ -7,7 +7,7 @@ import type { UsersProposal } from "../../engine/state-machine/internal-writes.t
 import { isIncomplete, type CallOutcome, type SharedCommand } from "./shards-view.ts";
 import type { ShardActor } from "../../engine/shards/shard-state.ts";
 import type { AgreedChange } from "../replica/metadata/replicated-settings.ts";
-import { LEVEL_0_5, RELEASED_LEVEL } from "../../engine/feature-level.ts";
+import { LEVEL_0_4, LEVEL_0_5, RELEASED_LEVEL } from "../../engine/feature-level.ts";
 import { encodeRequest } from "../../engine/resp/multibulk.ts";
 import {
   haveSameMembers,
@@ -68,7 +68,7 @@ export class FirstShard extends ShardComponent {
       return errorOf(yield* node.propose({ kind: "first", first }));
     }
     // A map that release 0.3.0 or an earlier one has stored is converted once every shard has reported its new level.
-    if (map.sharedSettings === undefined && sharedLevel(map) >= RELEASED_LEVEL) {
+    if (map.sharedSettings === undefined && sharedLevel(map) >= LEVEL_0_4) {
       const keepsServe = node.options.choosesServe === true;
       return errorOf(yield* node.propose({ kind: "upgrade", keepsServe }));
     }
