@@ -4,6 +4,8 @@
  *
  *   loading ──▶ waiting for peers ──▶ serving ──▶ READY=1
  *                       └─ after 10 s: READY=1, because the peers may be started only after this unit
+ *
+ * systemd starts its watchdog at READY=1 and never pauses it, so the pings continue from then until the process stops.
  */
 import type { Environment } from "./runtime.ts";
 import type { NodeHandle } from "@ferrite/node";
@@ -44,6 +46,7 @@ const STATUS_INTERVAL_MS = 5_000;
 const OTHERS_WAIT_MS = 10_000;
 /** The polling interval for readiness. */
 const READY_POLL_MS = 50;
+const WAITING = "waiting to serve clients";
 
 export interface ServiceManagerPorts {
   readonly environment: Environment;
@@ -58,7 +61,10 @@ export class ServiceManager {
   readonly #isAsked: boolean;
   /** The newest value of each name that waits for the previous message to be sent. */
   readonly #waiting: Map<string, string> = new Map();
-  readonly #timers: NodeJS.Timeout[] = [];
+  #statusTimer: NodeJS.Timeout | undefined;
+  #watchdogTimer: NodeJS.Timeout | undefined;
+  /** Null while the node is starting or restarting. */
+  #node: NodeHandle | null = null;
   /** The timers that end when the unit becomes ready. */
   readonly #readyTimers: NodeJS.Timeout[] = [];
   #sending: Promise<void> | null = null;
@@ -73,17 +79,19 @@ export class ServiceManager {
 
   /** Reports the current startup step. Null means that the node is waiting for other nodes or is about to serve. */
   starting(problem: string | null): void {
-    if (!this.#isAsked || this.#isReady) return;
+    if (!this.#isAsked) return;
     if (problem === null) return this.#awaitOthers();
     const nowMs = performance.now();
     if (nowMs - this.#startReportedAtMs < START_REPORT_INTERVAL_MS) return;
     this.#startReportedAtMs = nowMs;
+    if (this.#isReady) return this.#showStatus(problem);
     this.#notify({ STATUS: problem, EXTEND_TIMEOUT_USEC: `${START_EXTENSION_MS * 1000}` });
   }
 
-  /** Call when the node accepts connections. Starts the watchdog notifications if the unit has WatchdogSec. */
+  /** Call when the node accepts connections. */
   serving(node: NodeHandle): void {
     if (!this.#isAsked) return;
+    this.#node = node;
     const look = (): void => {
       if (node.notReady() === null) this.#ready(statusOf(node));
     };
@@ -92,19 +100,14 @@ export class ServiceManager {
       this.#awaitOthers();
       this.#readyTimers.push(setInterval(look, READY_POLL_MS));
     }
-    this.#every(STATUS_INTERVAL_MS, () => this.#showStatus(statusOf(node)));
-    const watchdogMs = this.#watchdogMs();
-    if (watchdogMs === null) return;
-    this.#every(watchdogMs / 2, () => {
-      void node.livenessProblem().then((problem) => {
-        if (problem === null) this.#notify({ WATCHDOG: "1" });
-        else
-          this.#ports.logger.error(
-            { problem },
-            "not sending keep-alive notifications to the systemd watchdog",
-          );
-      });
-    });
+    const refresh = (): void => this.#showStatus(statusOf(node));
+    this.#statusTimer = setInterval(refresh, STATUS_INTERVAL_MS).unref();
+  }
+
+  /** Call when the node has stopped and this process starts it again. */
+  restarting(): void {
+    this.#forgetNode();
+    this.#showStatus("restarting");
   }
 
   stopping(): void {
@@ -119,8 +122,9 @@ export class ServiceManager {
   }
 
   #awaitOthers(): void {
+    if (this.#isReady) return this.#showStatus(WAITING);
     if (this.#readyTimers.length > 0) return;
-    this.#status = "waiting to serve clients";
+    this.#status = WAITING;
     this.#readyTimers.push(setInterval(() => this.#ready(this.#status), OTHERS_WAIT_MS));
     this.#notify({ STATUS: this.#status, EXTEND_TIMEOUT_USEC: `${START_EXTENSION_MS * 1000}` });
   }
@@ -131,6 +135,21 @@ export class ServiceManager {
     this.#status = status;
     for (const timer of this.#readyTimers.splice(0)) clearInterval(timer);
     this.#notify({ READY: "1", STATUS: status });
+    const watchdogMs = this.#watchdogMs();
+    if (watchdogMs === null) return;
+    this.#watchdogTimer = setInterval(() => void this.#ping(), watchdogMs / 2).unref();
+  }
+
+  /** A node that is still starting is alive as long as its event loop runs this timer. */
+  async #ping(): Promise<void> {
+    const node = this.#node;
+    const problem = node === null ? null : await node.livenessProblem();
+    // A node that has stopped during the check no longer replies to it.
+    if (problem === null || node !== this.#node) return this.#notify({ WATCHDOG: "1" });
+    this.#ports.logger.error(
+      { problem },
+      "not sending keep-alive notifications to the systemd watchdog",
+    );
   }
 
   #showStatus(status: string): void {
@@ -147,16 +166,14 @@ export class ServiceManager {
     return !isOther && timeMs > 0 ? timeMs : null;
   }
 
-  #every(intervalMs: number, run: () => void): void {
-    const timer = setInterval(run, intervalMs);
-    timer.unref();
-    this.#timers.push(timer);
+  #forgetNode(): void {
+    this.#node = null;
+    for (const timer of [this.#statusTimer, ...this.#readyTimers.splice(0)]) clearInterval(timer);
   }
 
   #endTimers(): void {
-    for (const timer of [...this.#timers.splice(0), ...this.#readyTimers.splice(0)]) {
-      clearInterval(timer);
-    }
+    this.#forgetNode();
+    clearInterval(this.#watchdogTimer);
   }
 
   #notify(assignments: Readonly<Record<string, string>>): void {

@@ -26,18 +26,25 @@ export async function runNode(options: RunOptions, world: World): Promise<number
   const logger = await createNodeLogger(options, world);
   logger.info({ version: world.version, settings: changedSettings(config) }, "starting");
   for (const warning of options.warnings) logger.warn(warning);
-  for (;;) {
-    const status = await runOnce(options, logger, world);
-    if (status !== "restart") return status;
+  const manager = new ServiceManager({
+    environment: options.supervised ? {} : world.environment,
+    logger,
+    processId: world.process.pid,
+    notify: (assignments) => world.notifySystemd(assignments),
+  });
+  try {
+    for (;;) {
+      const status = await runOnce({ ...options, logger, world, manager });
+      if (status !== "restart") return status;
+      manager.restarting();
+    }
+  } finally {
+    await manager.close();
   }
 }
 
-async function runOnce(
-  options: RunOptions,
-  logger: Logger,
-  world: World,
-): Promise<number | "restart"> {
-  const { config, supervised } = options;
+async function runOnce(serving: Serving): Promise<number | "restart"> {
+  const { config, supervised, logger, world, manager } = serving;
   // SIGHUP does nothing during startup, because the node is about to read its files anyway.
   let readAgain = (): void => undefined;
   const signals = listenForStop(world.process, {
@@ -48,15 +55,8 @@ async function runOnce(
       return true;
     },
   });
-  const manager = new ServiceManager({
-    environment: supervised ? {} : world.environment,
-    logger,
-    processId: world.process.pid,
-    notify: (assignments) => world.notifySystemd(assignments),
-  });
   const parentGone = supervised ? onceDisconnected(world) : new Promise<never>(() => undefined);
   try {
-    const serving = { ...options, logger, world, manager };
     const starting = start(serving);
     const early = await Promise.race([starting, signals.first, parentGone]);
     // No client is served yet, so exit at once. The log on disk tolerates a crash at any point.
@@ -69,7 +69,6 @@ async function runOnce(
     return await serve(early, serving, [signals.first, parentGone]);
   } finally {
     signals[Symbol.dispose]();
-    await manager.close();
   }
 }
 

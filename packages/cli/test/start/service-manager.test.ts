@@ -112,3 +112,55 @@ it.each<[string, Record<string, string>]>([
   world.fakeProcess.emit("SIGTERM");
   await code;
 });
+
+/** Returns the notifications of two watchdog intervals, except status texts. */
+async function noticesOfTwoIntervals(): Promise<string[]> {
+  world.notices.length = 0;
+  for (let half = 0; half < 4; half++) {
+    vi.advanceTimersByTime(WATCHDOG_MS / 2);
+    await settle();
+  }
+  return world.notices.flat().filter((notice) => !notice.startsWith("STATUS="));
+}
+
+const FOUR_PINGS = Array.from({ length: 4 }, () => "WATCHDOG=1");
+
+it("a node that has reported READY pings the watchdog while its start waits for peers, an invitation or safe mode", async () => {
+  world.environment["WATCHDOG_USEC"] = `${WATCHDOG_MS * 1000}`;
+  const peers = Promise.withResolvers<void>();
+  world.startSteps = [null];
+  world.startWork = peers.promise;
+  const code = start();
+  await vi.waitUntil(() => world.notices.length > 0, { timeout: 20_000, interval: 1 });
+  vi.advanceTimersByTime(10_000);
+  await settle();
+  expect(world.notices.flat()).toContain("READY=1");
+  expect(await noticesOfTwoIntervals()).toEqual(FOUR_PINGS);
+  peers.resolve();
+  await world.node;
+  await settle();
+  expect(await noticesOfTwoIntervals()).toEqual(FOUR_PINGS);
+  world.fakeProcess.emit("SIGTERM");
+  await code;
+  expect(vi.getTimerCount()).toBe(0);
+});
+
+it.each(["PROMOTED", "OLDER_COPY"])(
+  "a node keeps pinging the watchdog while it restarts within its process (%s)",
+  async (errorCode) => {
+    world.environment["WATCHDOG_USEC"] = `${WATCHDOG_MS * 1000}`;
+    const code = start();
+    const node = await world.node;
+    await settle();
+    world.startSteps = ["reading the log"];
+    world.startWork = new Promise(() => undefined);
+    node.livenessProblem = "the log worker has not responded for 10000 ms";
+    node.end(Object.assign(new Error("must restart"), { code: errorCode }));
+    await settle();
+    expect(world.notices.at(-1)).toEqual(["STATUS=reading the log"]);
+    expect(await noticesOfTwoIntervals()).toEqual(FOUR_PINGS);
+    world.fakeProcess.emit("SIGTERM");
+    await code;
+    expect(vi.getTimerCount()).toBe(0);
+  },
+);
