@@ -96,8 +96,8 @@ export const AUDIT_SETTINGS = settingGroup("audit", {
     kind: integer({ min: 0, max: 1_000_000 }),
     defaultText: "10",
     about:
-      "Number of identical failures, or calls of KEYS, RESTORE, SORT or SORT_RO, from one address " +
-      "that are recorded individually within ten seconds. Further ones are summarized in one " +
+      "Number of identical failures, logins, or calls of KEYS, RESTORE, SORT or SORT_RO, from one " +
+      "address that are recorded individually within ten seconds. Further ones are summarized in one " +
       "record. 0 records each one.",
   },
   auditStdout: {

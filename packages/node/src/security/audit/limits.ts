@@ -40,7 +40,7 @@ export const HOUSEKEEPING_INTERVAL_MS = 250;
 /** The sync interval for `audit-fsync interval`. */
 export const SYNC_INTERVAL_MS = 1000;
 
-/** Equal failures and data commands are counted within a window of this length. */
+/** Equal failures, logins and data commands are counted within a window of this length. */
 export const REPEAT_WINDOW_MS = 10_000;
 /** The number of address and action pairs tracked at once. The oldest is evicted first. */
 export const REPEAT_KEYS_MAX = 4096;

@@ -1,9 +1,9 @@
 /**
- * Prevents a password guesser or a bulk job from flooding the audit log. In each window, the first few equal events from an address are
- * recorded individually. The rest are counted and summarized in one record when the window ends.
+ * Prevents a password guesser, a bulk job or a client that connects for each request from flooding the audit log. In each window, the
+ * first few equal events from an address are recorded individually. The rest are counted and summarized in one record when the window ends.
  */
 import { LogLimiter } from "../../platform/logging/log-limiter.ts";
-import type { AuditEvent } from "./audit-trail.ts";
+import type { AuditClient, AuditEvent } from "./audit-trail.ts";
 import { REPEAT_KEYS_MAX, REPEAT_WINDOW_MS } from "./limits.ts";
 import { hostOf } from "../authentication/client-endpoints.ts";
 
@@ -49,10 +49,20 @@ export class RepeatLimiter {
 }
 
 /** Events with equal keys are repeats. Returns null for an event that is always recorded. */
-function repeatKey({ action, outcome, command, client }: AuditEvent): string | null {
+function repeatKey(event: AuditEvent): string | null {
+  const { action, outcome, command, client } = event;
   if (client === undefined) return null;
   if (outcome === "failure") return `${action} ${hostOf(client.address)}`;
+  if (action === "auth.accepted") return loginKey(event, client);
   if (action !== "command.dangerous" || !DATA_COMMANDS.has(command)) return null;
   const { address, database, certificateFingerprint, user } = client;
   return `${command} ${hostOf(address)} ${database} ${certificateFingerprint} ${user}`;
+}
+
+/** A summary must still say who has logged in, how and from where. */
+function loginKey({ user, method }: AuditEvent, client: AuditClient): string {
+  // For a token, the client's name is that of the token. Other clients choose their names, often one for each connection.
+  const token = method === "token" ? client.name : "";
+  const { address, isTls, certificateFingerprint } = client;
+  return `login ${hostOf(address)} ${method} ${isTls} ${certificateFingerprint} ${user} ${token}`;
 }

@@ -1,6 +1,6 @@
 import { renameSync, truncateSync, unlinkSync, writeFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
-import { dangerousCommand } from "../../../src/security/audit/events.ts";
+import { authenticationAccepted, dangerousCommand } from "../../../src/security/audit/events.ts";
 import { REPEAT_KEYS_MAX } from "../../../src/security/audit/limits.ts";
 import { RepeatLimiter } from "../../../src/security/audit/repeat-limiter.ts";
 import {
@@ -264,16 +264,14 @@ describe("Repeated failed logins (S52, S26)", () => {
     });
   });
 
-  it("are recorded individually again in a new time window, and successful logins are never summarized", async () => {
+  it("are recorded individually again in a new time window, and do not suppress successful logins", async () => {
     const { trail, clock } = await startWorld({ settings: { auditRepeatLimit: 1 } });
     const before = trail.status().records;
     trail.record(refusedLogin("10.0.0.9:1"));
     clock.advance(10_000);
     trail.record(refusedLogin("10.0.0.9:2"));
-    for (let at = 0; at < 20; at++) {
-      trail.record({ ...refusedLogin("10.0.0.9:3"), outcome: "success" });
-    }
-    expect(trail.status().records - before).toBe(22);
+    trail.record(authenticationAccepted(refusedLogin("10.0.0.9:3").client!, "ada", "password"));
+    expect(trail.status().records - before).toBe(3);
     await trail.close();
   });
 
@@ -307,6 +305,49 @@ describe("Repeated failed logins (S52, S26)", () => {
     limiter.expire(Number.POSITIVE_INFINITY);
     expect(admitted).toBe(total);
     expect(counted).toBe(total);
+  });
+});
+
+describe("Repeated logins", () => {
+  const client = refusedLogin("10.0.0.9:1").client!;
+
+  it("of a client that connects for each request do not displace other records", async () => {
+    const settings = { auditFileBytes: 256 * 1024, auditKeepFiles: 2 };
+    const { trail, dataDirectory } = await startWorld({ settings });
+    trail.record(dangerousCommand(client, { command: "flushall" }));
+    for (let id = 0; id < 5000; id++) {
+      const connection = { ...client, id, address: `10.0.0.9:${id}`, name: `request-${id}` };
+      trail.record(authenticationAccepted(connection, "shop", "password"));
+    }
+    await trail.close();
+    const records = recordsOnDisk(dataDirectory);
+    expect(records.filter((record) => record["command"] === "flushall")).toHaveLength(1);
+    const logins = records.filter(({ action }) => action === "auth.accepted");
+    expect(logins.map(({ count }) => count)).toEqual([...Array<number>(10).fill(1), 4990]);
+  });
+
+  it("are counted separately for each user, address, method, certificate and token", async () => {
+    const { trail, dataDirectory } = await startWorld({ settings: { auditRepeatLimit: 1 } });
+    const logins = [
+      authenticationAccepted(client, "shop", "password"),
+      authenticationAccepted(client, "admin", "password"),
+      authenticationAccepted({ ...client, address: "10.0.0.8:1" }, "shop", "password"),
+      authenticationAccepted({ ...client, certificateFingerprint: "aa" }, "shop", "certificate"),
+      authenticationAccepted({ ...client, certificateFingerprint: "bb" }, "shop", "certificate"),
+      authenticationAccepted({ ...client, name: "one" }, "shop", "token"),
+      authenticationAccepted({ ...client, name: "two" }, "shop", "token"),
+    ];
+    for (let round = 0; round < 4; round++) for (const login of logins) trail.record(login);
+    await trail.close();
+    const expected = (count: number) =>
+      logins.map(({ user, method, client: from }) => ({
+        user,
+        method,
+        client: { addr: from!.address, cert: from!.certificateFingerprint },
+        count,
+      }));
+    const records = recordsOnDisk(dataDirectory).filter(({ action }) => action === "auth.accepted");
+    expect(records).toMatchObject([...expected(1), ...expected(3)]);
   });
 });
 
