@@ -49,8 +49,23 @@ const NO_BREAK_SPACE = "\xc2\xa0";
 const NO_BREAK_HINT = "; the line has a no-break space, as web pages and word processors put it";
 const FAST_HASH = /^#[0-9a-f]{64}$/;
 
-/** Parses and validates a file, without hashing any password. */
+/** Parses and validates a file that defines all users, without hashing any password. */
 export function parseAclFile(
+  bytes: Uint8Array,
+  catalogue: CommandCatalogue,
+  limits: Partial<AclLimits> = {},
+): ParsedAclFile {
+  const parsed = parseAclUsers(bytes, catalogue, limits);
+  if (!parsed.ok || parsed.users.some(({ name }) => name === DEFAULT_USER_NAME)) return parsed;
+  // Redis would restore its default user, which allows every client. Require an explicit choice instead.
+  return wholeFileError(
+    "there is no line for the default user: add 'user default off' to lock it, or 'user " +
+      "default on nopass ~* &* +@all' to allow all clients",
+  );
+}
+
+/** Like `parseAclFile`, for a file that need not define the default user. */
+export function parseAclUsers(
   bytes: Uint8Array,
   catalogue: CommandCatalogue,
   limits: Partial<AclLimits> = {},
@@ -84,13 +99,6 @@ export function parseAclFile(
     }
   }
   if (errors.length > 0) return { ok: false, errors };
-  // Redis would restore its default user, which allows every client. Require an explicit choice instead.
-  if (!users.has(DEFAULT_USER_NAME)) {
-    return wholeFileError(
-      "there is no line for the default user: add 'user default off' to lock it, or 'user " +
-        "default on nopass ~* &* +@all' to allow all clients",
-    );
-  }
   return { ok: true, users: [...users.values()] };
 }
 

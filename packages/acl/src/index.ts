@@ -25,6 +25,12 @@ export { escapeBytes } from "./tokens.ts";
 export { formatUserLine } from "./user-definition.ts";
 export { DEFAULT_ACL_LIMITS } from "./limits.ts";
 export { prepareRules, type PasswordWork } from "./prepare-rules.ts";
-export { ACL_FILE_BYTES_MAX, ACL_LINE_BYTES_MAX, parseAclFile, formatAclFile } from "./acl-file.ts";
+export {
+  ACL_FILE_BYTES_MAX,
+  ACL_LINE_BYTES_MAX,
+  parseAclFile,
+  parseAclUsers,
+  formatAclFile,
+} from "./acl-file.ts";
 export type { AclFileError, AclFileUser, ParsedAclFile } from "./acl-file.ts";
 export { explainAccess, type AccessExplanation } from "./explain.ts";

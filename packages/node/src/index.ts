@@ -27,3 +27,5 @@ export {
   requestInSafeMode,
 } from "./app/startup/safe-mode/operator-requests.ts";
 export type { RepairErrorCode } from "./cluster/disk-repair/errors.ts";
+export { createCommandTable } from "./server/commands/all-commands.ts";
+export { commandCatalogue } from "./engine/commands/registry/catalogue.ts";

@@ -100,7 +100,7 @@ function withTexts(reply: RespValue): RespValue {
   return typeof reply === "string" ? textOf(reply) : reply;
 }
 
-function textOf(byteString: string): string {
+export function textOf(byteString: string): string {
   const bytes = Buffer.from(byteString, "latin1");
   return isUtf8(bytes) ? bytes.toString() : readableText(byteString, Infinity);
 }

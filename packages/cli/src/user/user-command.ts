@@ -14,6 +14,7 @@ import {
 import { printable, renderTable, type Column } from "../terminal/table.ts";
 import { mapDecoder, type RespValue, type Decoded } from "../connection/resp-value.ts";
 import { RedisWordsCommand } from "./redis-words-command.ts";
+import { userImport } from "./user-import.ts";
 import { unsupportedReply } from "../connection/node-session.ts";
 
 type Explanation = Decoded<typeof decodeExplanation>;
@@ -179,6 +180,7 @@ Examples:
   $ ferrite user passwd reader --generate
   $ ferrite user explain reader set app:1 x
   $ ferrite user delete reader
+  $ ferrite user import users.acl --keep-existing
   $ ferrite user recover admin --config /etc/ferrite/ferrite.conf
 
 Once a change is reported as done, it is in effect on every reachable node.`;
@@ -194,6 +196,7 @@ export function userCommand(world: World, finish: Finish): Command {
     .addCommand(userPasswd(world))
     .addCommand(userExplain(world, finish))
     .addCommand(userDelete(world, finish))
+    .addCommand(userImport(world))
     .addCommand(userRecover(world));
 }
 

@@ -65,8 +65,13 @@ export class AclFile {
     return turn;
   }
 
-  /** Resolves to the file's lines with all passwords hashed, or to an error that names the invalid lines. Never rejects. */
-  async read(): Promise<LoadedLines> {
+  /**
+   * Resolves to the file's lines with all passwords hashed, or to an error that names the invalid lines. Never rejects.
+   * @param refusalOf returns the error reply if valid lines must not be loaded, or null
+   */
+  async read(
+    refusalOf: (lines: readonly string[]) => string | null = () => null,
+  ): Promise<LoadedLines> {
     try {
       const users = await this.parse();
       if (users === null) {
@@ -74,6 +79,8 @@ export class AclFile {
         return { ok: false, errorText: wireError(text) };
       }
       const lines = await this.hashed(users);
+      const errorText = refusalOf(lines);
+      if (errorText !== null) return { ok: false, errorText };
       this.#parts.onUsed?.(users);
       return { ok: true, lines };
     } catch (error) {

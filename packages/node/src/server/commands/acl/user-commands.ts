@@ -1,5 +1,5 @@
 /** The ACL subcommands that change, list, save and load users. */
-import type { SelectorDescription } from "@ferrite/acl";
+import { createUserTable, type SelectorDescription, type User } from "@ferrite/acl";
 import { edge, type LaterContext, type LateAnswer } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { secretsFrom } from "../../../engine/commands/secret-arguments.ts";
@@ -161,17 +161,48 @@ export const aclLoad: EdgeCommand = edge("acl|load", FACTS, {
   answersLater: true,
   summary: "Reloads all users from the ACL file",
   differs:
-    "replaces the users of the whole cluster; without `aclfile` it reads `acl.conf` in the data directory",
+    "replaces the users of the whole cluster, unless that would lock out the caller; without `aclfile` it reads `acl.conf` in the data directory",
   skipsAudit: true,
   run(context) {
-    const { server } = context;
+    const { server, client } = context;
     const answer = answerLater(context);
-    void server.access.file.read().then((file) => {
+    const refusalOf = (lines: readonly string[]): string | null =>
+      lockoutRefusal({ server, client }, lines);
+    void server.access.file.read(refusalOf).then((file) => {
       if (!file.ok) return answer((reply) => reply.error(file.errorText));
       return propose(context, { kind: "replace", lines: file.lines }, answer);
     });
   },
 });
+
+type Caller = Pick<LaterContext, "server" | "client">;
+
+/** Returns an error if the caller could not undo the load afterwards. Apply reports lines that exceed a limit. */
+function lockoutRefusal(caller: Caller, lines: readonly string[]): string | null {
+  const { server, client } = caller;
+  const users = createUserTable(server.access.catalogue);
+  if (client.user === null || !users.replaceAll(lines, server.nowMs()).ok) return null;
+  const problem = lockoutOf(users.get(client.user), caller);
+  return problem === null
+    ? null
+    : `ERR The ACL file would lock you out, because it ${problem}. The users were not changed. Log in as an ` +
+        "administrator that the file keeps, or add its users with `ferrite user import`";
+}
+
+function lockoutOf(user: User | undefined, { server, client }: Caller): string | null {
+  if (user === undefined) return "deletes your user";
+  if (!user.isEnabled) return "disables your user";
+  const hasLogin =
+    user.hasNoPassword ||
+    user.passwords.length > 0 ||
+    (Boolean(client.tls?.certificate) && server.settings.get("tls-auth-clients-user") !== "off");
+  if (!hasLogin) return "leaves your user without a password";
+  const mayUndo = ["acl|load", "acl|setuser"].some((name) => {
+    const command = server.access.catalogue.find(name);
+    return command !== undefined && user.mayRun(command.id);
+  });
+  return mayUndo ? null : "denies your user both ACL LOAD and ACL SETUSER";
+}
 
 /** ACL SAVE: writes all users to this node's ACL file. */
 export const aclSave: EdgeCommand = edge("acl|save", FACTS, {

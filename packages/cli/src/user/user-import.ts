@@ -1,0 +1,110 @@
+/** `ferrite user import`: adds the users of an ACL file to those of the cluster. */
+import { resolve } from "node:path";
+import { ACL_FILE_BYTES_MAX, parseAclUsers, type AclFileUser } from "@ferrite/acl";
+import { readTextFile, TextFileError } from "@ferrite/node/text-files";
+import { Command } from "commander";
+import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
+import type { NodeSession } from "../connection/node-session.ts";
+import { openSession } from "../connection/operator-login.ts";
+import { badArgument, CliError, expected } from "../errors.ts";
+import { printable } from "../terminal/table.ts";
+import type { World } from "../world.ts";
+import { AS_BYTES, readUserNames, textOf } from "./read-users.ts";
+
+interface ImportFlags extends ConnectionFlags {
+  readonly keepExisting: boolean;
+  readonly replace: readonly string[];
+}
+
+type Outcome = "created" | "replaced" | "kept";
+
+const NOTES = `
+No user is deleted. If the cluster already has a user of the file, such as "default", nothing is changed unless
+--keep-existing or --replace decides about it. Run the command again with --keep-existing after an interruption.
+
+Examples:
+  $ ferrite user import users.acl --keep-existing
+  $ ferrite user import users.acl --keep-existing --replace default`;
+
+export function userImport(world: World): Command {
+  return withConnection(
+    new Command("import")
+      .argument("<file>", "an ACL file of Redis, Valkey or Ferrite")
+      .option("--keep-existing", "leave the users that the cluster already has unchanged", false)
+      .option(
+        "--replace <name>",
+        "give this existing user the file's passwords and rules (repeatable)",
+        (name: string, names: readonly string[]) => [...names, name],
+        [],
+      ),
+  )
+    .description("add the users of an ACL file to the cluster's users")
+    .addHelpText("after", NOTES)
+    .action(async (file: string, flags: ImportFlags) => {
+      const users = await readAclFile(resolve(world.workingDirectory, file));
+      using session = await openSession(world, flags, AS_BYTES);
+      const report: { name: string; outcome: Outcome }[] = [];
+      for (const { user, name, outcome } of await planImport(session, users, flags)) {
+        if (outcome !== "kept") await setUser(session, user);
+        report.push({ name, outcome });
+        const note = outcome === "kept" ? "kept; the file's line was not applied" : outcome;
+        if (!flags.json) world.print(`user "${printable(name)}" ${note}`);
+      }
+      if (flags.json) world.print(JSON.stringify(report));
+    });
+}
+
+/** @throws CliError badArgument, which lists the invalid lines */
+async function readAclFile(path: string): Promise<readonly AclFileUser[]> {
+  const options = { bytesMax: ACL_FILE_BYTES_MAX, acceptsPipe: true };
+  const text = await readTextFile(path, options).catch((error: unknown) => {
+    throw error instanceof TextFileError ? badArgument(error.message, { cause: error }) : error;
+  });
+  const { commandCatalogue, createCommandTable } = await import("@ferrite/node");
+  const parsed = parseAclUsers(Buffer.from(text), commandCatalogue(createCommandTable()));
+  if (!parsed.ok) {
+    const lines = parsed.errors.map(
+      ({ lineNumber, message }) => `${path}:${lineNumber}: ${printable(textOf(message))}`,
+    );
+    throw badArgument(["no user was imported, because the file is invalid:", ...lines].join("\n"));
+  }
+  if (parsed.users.length === 0) throw badArgument(`${path} defines no user`);
+  return parsed.users;
+}
+
+/** Replacements come last, because one of them may revoke the operator's own permissions. @throws CliError badArgument */
+async function planImport(
+  session: NodeSession,
+  users: readonly AclFileUser[],
+  { keepExisting, replace }: ImportFlags,
+): Promise<readonly { user: AclFileUser; name: string; outcome: Outcome }[]> {
+  const names = await readUserNames(session);
+  const existing = new Set(names.map(({ bytes }) => bytes.toString("latin1")));
+  const steps = users.map((user) => {
+    const name = textOf(user.name);
+    const ifExisting = replace.includes(name) ? "replaced" : "kept";
+    return { user, name, outcome: existing.has(user.name) ? ifExisting : "created" } as const;
+  });
+  const unknown = replace.find((name) => !steps.some((step) => step.name === name));
+  if (unknown !== undefined) throw badArgument(`--replace: the file has no user "${unknown}"`);
+  const { created = [], kept = [], replaced = [] } = Object.groupBy(steps, (step) => step.outcome);
+  if (kept.length > 0 && !keepExisting) {
+    const list = kept.map(({ name }) => `"${printable(name)}"`).join(", ");
+    throw badArgument(
+      `no user was imported, because the cluster already has ${list}; pass --keep-existing, or ` +
+        "--replace NAME for each user that the file should overwrite",
+    );
+  }
+  return [...created, ...kept, ...replaced];
+}
+
+async function setUser(session: NodeSession, { name, rules }: AclFileUser): Promise<void> {
+  const words = [name, "reset", ...rules].map((word) => Buffer.from(word, "latin1"));
+  try {
+    await session.askOne("ACL", "SETUSER", ...words);
+  } catch (error) {
+    const { code, message } = expected(error);
+    const text = `the import stopped at user "${printable(textOf(name))}": ${message}`;
+    throw new CliError(code, text, { cause: error });
+  }
+}
