@@ -32,3 +32,19 @@ it("restarting another node with the same configuration edit does not undo a lat
   await restart(1, "edited-again");
   expect(await policy(2, "edited-again")).toContain("noeviction");
 });
+
+it("a follower that restarts with a lower maxmemory and a disk quota makes a cache evict no key", async () => {
+  const cluster = await TestCluster.start({ settings: { "maxmemory-policy": "allkeys-lru" } });
+  onTestFinished(() => cluster.close());
+  await cluster.newestLevel();
+  const client = await cluster.client(0);
+  for (let key = 0; key < 100; key++) await client.call("SETRANGE", `k${key}`, "99999", "x");
+  client.close();
+  await cluster.end(1, "SIGTERM");
+  cluster.spawn(1, { maxmemory: "4mb", maxdisk: "1gb" });
+  await cluster.ready(1);
+  await expect
+    .poll(() => cluster.call(1, "INFO", "tiering"), { timeout: 30_000 })
+    .toMatch(/cold_keys:[1-9]/);
+  expect(await cluster.call(1, "DBSIZE")).toBe(100);
+});

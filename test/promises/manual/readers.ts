@@ -217,6 +217,16 @@ done`]: {
       "ssh old-server cat /var/lib/redis/dump.rdb | ferrite import -": {
         before: "cp dump.rdb /var/lib/redis",
       },
+      "redis-cli -h old-server acl save": {
+        before: `redis-cli -h old-server acl setuser shop on '>shop-password' '~*' +get
+          redis-cli acl setuser admin on '>admin-password' '~*' +@all
+          redis-cli acl setuser backup on '>backup-password' +ferrite.backup
+          redis-cli set kept yes && redis-cli acl list > users-before`,
+      },
+      "ferrite user import users.acl --keep-existing": {
+        after: `redis-cli acl list | grep -v '^user shop ' | diff - users-before &&
+          REDISCLI_AUTH=shop-password redis-cli --user shop get kept | grep -x yes`,
+      },
       "ferrite export dump.rdb --backup monday.backup": { before: "ferrite backup monday.backup" },
       "ferrite start redis.conf --data-dir /var/lib/ferrite": {
         before: `kill -INT %1 && wait %1
@@ -330,7 +340,18 @@ done`]: { notRun: NO_KUBERNETES },
       },
     },
   },
-  "docs/operating/tiering.md": { has: CLUSTER },
+  "docs/operating/tiering.md": {
+    // The cluster is a cache that holds more than the page's `maxmemory`.
+    has: `${CLUSTER}${SHARD_NODE}
+      redis-cli config set maxmemory-policy allkeys-lru
+      for n in {1..560}; do echo "setrange key:$n 1000000 x"; done | redis-cli > /dev/null`,
+    scenes: {
+      "redis-cli info tiering": {
+        after: `eventually '(( $(redis-cli info memory | grep -oP "^used_memory:\\K[0-9]+") < 480 * 2 ** 20 ))' &&
+          redis-cli info tiering | grep 'cold_keys:[1-9]' && redis-cli dbsize | grep -x 560`,
+      },
+    },
+  },
   "docs/operating/monitoring.md": {
     has: CLUSTER,
     scenes: {

@@ -39,21 +39,18 @@ export class ChildNode {
   #statusWaiters: ((status: NodeStatus | null) => void)[] = [];
 
   /** Starts the process. Its output goes straight into its log file, which outlives this process. */
-  constructor(plan: PlannedNode, world: Launch, events: ChildNodeEvents) {
+  constructor(plan: PlannedNode, nodeCount: number, world: Launch, events: ChildNodeEvents) {
     this.plan = plan;
     this.#events = events;
     const log = openSync(plan.logFile, "a", 0o600);
     const { executable, args } = world.self;
     const options = runtimeOptions(availableParallelism(), args, world.environment);
-    this.#process = spawn(
-      executable,
-      [...options, ...args, "start", "--config", plan.configFile, "--supervised"],
-      {
-        stdio: ["ignore", log, log, "ipc"],
-        env: withHugePages(world.environment) ?? world.environment,
-        cwd: world.workingDirectory,
-      },
-    );
+    const start = ["start", "--config", plan.configFile, "--local-nodes", String(nodeCount)];
+    this.#process = spawn(executable, [...options, ...args, ...start, "--supervised"], {
+      stdio: ["ignore", log, log, "ipc"],
+      env: withHugePages(world.environment) ?? world.environment,
+      cwd: world.workingDirectory,
+    });
     closeSync(log);
     this.#process.on("message", (message) => this.#receive(message as FromNode));
     this.exited = new Promise((resolve) => {
@@ -146,7 +143,7 @@ export class DevCluster {
         if (this.nodes.every((each) => !each.isRunning && !each.isEndedByDrill)) resolve();
       },
     };
-    this.#start = (node) => new ChildNode(node, world, watching);
+    this.#start = (node) => new ChildNode(node, plan.length, world, watching);
     this.nodes = plan.map(this.#start);
   }
 

@@ -90,19 +90,22 @@ export function planCluster(
   const joinToken = randomBytes(JOIN_TOKEN_BYTES).toString("hex");
   return names.map((name, at) => {
     const files = certificates.get(name)!;
-    return embeddedConfig({
-      ...groupSettings(nodes[at], nodes, joinToken),
-      ...settings,
-      "node-name": name,
-      dir: join(directory, name),
-      bind: "127.0.0.1",
-      port: ports[at],
-      "cluster-client-port": shards === 1 ? clusterPorts[at] : 0,
-      "peer-port": peerPorts[at],
-      "peer-tls-cert-file": files.certFile,
-      "peer-tls-key-file": files.keyFile,
-      "peer-tls-ca-cert-file": files.caFile,
-    });
+    return embeddedConfig(
+      {
+        ...groupSettings(nodes[at], nodes, joinToken),
+        ...settings,
+        "node-name": name,
+        dir: join(directory, name),
+        bind: "127.0.0.1",
+        port: ports[at],
+        "cluster-client-port": shards === 1 ? clusterPorts[at] : 0,
+        "peer-port": peerPorts[at],
+        "peer-tls-cert-file": files.certFile,
+        "peer-tls-key-file": files.keyFile,
+        "peer-tls-ca-cert-file": files.caFile,
+      },
+      names.length,
+    );
   });
 }
 

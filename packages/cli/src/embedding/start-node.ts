@@ -8,6 +8,7 @@ import {
 import type { Logger } from "pino";
 import { checkCall, EmbeddingError } from "./errors.ts";
 import { parseConfig, formatHostPort, parseHostPort, type NodeConfig } from "@ferrite/node/config";
+import { memoryFacts } from "@ferrite/node/machine";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -52,10 +53,10 @@ const DEFAULTS: EmbeddedSettings = {
 };
 
 /**
- * Ignores environment variables, which are meant for a standalone node.
+ * Ignores environment variables, which are meant for a standalone node. `nodeCount` nodes share the memory.
  * @throws ConfigError with all problems; EmbeddingError badArgument
  */
-export function embeddedConfig(settings: EmbeddedSettings): NodeConfig {
+export function embeddedConfig(settings: EmbeddedSettings, nodeCount = 1): NodeConfig {
   const values = Object.entries({ ...DEFAULTS, ...settings });
   const flags = values.map(([name, value]) => ({
     name,
@@ -63,7 +64,9 @@ export function embeddedConfig(settings: EmbeddedSettings): NodeConfig {
     flag: "settings",
   }));
   const host = { hostname: "localhost", workingDirectory: process.cwd(), isTerminal: false };
-  return parseConfig({ flags }, host).config;
+  // A container's limit was chosen for the program, not for its nodes, so it must not evict keys.
+  const { memoryShareBytes } = memoryFacts(nodeCount);
+  return parseConfig({ flags }, { ...host, memoryShareBytes }).config;
 }
 
 /** Rejects undefined, null and objects. An unset environment variable would otherwise become the password "undefined". */

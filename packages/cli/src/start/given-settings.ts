@@ -15,7 +15,7 @@ import {
   type FlagValue,
   type SettingField,
 } from "@ferrite/node/config";
-import { memoryLimit } from "@ferrite/node/machine";
+import { memoryFacts } from "@ferrite/node/machine";
 import { isThere } from "@ferrite/node/text-files";
 import type { World } from "../world.ts";
 import type { GivenStart } from "./start-failure.ts";
@@ -106,7 +106,7 @@ export function readSettings(
   world: World,
   options: Readonly<Record<string, unknown>>,
 ): GivenSettings {
-  const host = hostFacts(world);
+  const host = hostFacts(world, Number(options["localNodes"] ?? 1));
   const path = options["config"] ?? plainVariable(world.environment, "FERRITE_CONFIG");
   const file = typeof path === "string" ? path : null;
   const flags = givenFlags(options);
@@ -121,18 +121,16 @@ export function readSettings(
   return { config, warnings, given: { file, flags } };
 }
 
-/** The properties of the machine on which the settings depend. */
-export function hostFacts(world: World): HostFacts {
+/** The properties of the machine on which the settings depend. `nodeCount` nodes share its memory. */
+export function hostFacts(world: World, nodeCount = 1): HostFacts {
   const { hostname, workingDirectory, isTerminal, environment } = world;
   const { HOME: homeDirectory = "" } = environment;
-  const { bytes, isOfGroup } = memoryLimit();
-  const memoryLimitBytes = isOfGroup ? bytes : undefined;
   return {
     hostname,
     workingDirectory,
     isTerminal,
     homeDirectory,
-    memoryLimitBytes,
+    ...memoryFacts(nodeCount),
     exists: isThere,
   };
 }

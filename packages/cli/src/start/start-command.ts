@@ -1,5 +1,5 @@
 /** `ferrite start`: one node, from flags, environment and a file. */
-import { Command } from "commander";
+import { Command, InvalidArgumentError, Option } from "commander";
 import type { World, Finish } from "../world.ts";
 import { readSettings, addSettingOptions } from "./given-settings.ts";
 
@@ -17,6 +17,8 @@ export function startCommand(world: World, finish: Finish): Command {
   const command = new Command("start").description("start one node");
   command.argument("[file]", "configuration file in redis.conf syntax (or FERRITE_CONFIG)");
   command.option("--config <file>", "the configuration file, as an option");
+  // `ferrite dev` passes the number of its nodes, which share the machine's memory.
+  command.addOption(new Option("--local-nodes <count>").argParser(nodeCount).hideHelp());
   addSettingOptions(command);
   command.addHelpText("after", EXAMPLES);
   command.action(async (file: string | undefined, options: Readonly<Record<string, unknown>>) => {
@@ -33,4 +35,9 @@ export function startCommand(world: World, finish: Finish): Command {
     finish(await runNode({ config, warnings, supervised, given }, world));
   });
   return command;
+}
+
+function nodeCount(text: string): number {
+  if (!/^[1-9]\d{0,2}$/.test(text)) throw new InvalidArgumentError("It must be from 1 to 999.");
+  return Number(text);
 }

@@ -216,7 +216,7 @@ describe("when the node's own data is intact", () => {
   it("a backup that is too large to verify in memory fails and prunes nothing, unless --checksums-only is given", async () => {
     await backUp(["small/"]);
     const reports = watchReports();
-    vi.spyOn(process, "constrainedMemory").mockReturnValue(1);
+    vi.spyOn(process.memoryUsage, "rss").mockReturnValue(Number.MAX_SAFE_INTEGER);
     const large = await backUp(["small/", "--keep", "1"]);
     expect(large.errors).toContain("or pass --checksums-only");
     expect([large.status, reports(), filesIn("small", ".backup").length]).toEqual([1, 0, 2]);

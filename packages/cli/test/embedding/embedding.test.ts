@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { createServer } from "node:net";
 import { parseConfig } from "@ferrite/node";
 import { describe, expect, it, onTestFinished } from "vitest";
+import { memoryFacts } from "@ferrite/node/machine";
 import { ensureDevelopmentCertificates } from "../../src/certs/index.ts";
 import { clientUrl, embeddedConfig, startNode } from "../../src/embedding/start-node.ts";
 import {
@@ -98,6 +99,7 @@ describe("the generated configuration of an embedded cluster", () => {
     expect(first).toMatchObject({ port: 1, peerPort: 3, clusterClientPort: 5, requirepass: "x" });
     expect(first?.peers).toEqual([{ name: "node2", address: "127.0.0.1:4" }]);
     expect(second).toMatchObject({ dataDir: "/data/node2", peerTlsCertFile: "/c.crt" });
+    expect(first?.fallbackMaxMemoryBytes).toBeLessThan(memoryFacts(2).memoryShareBytes);
   });
 
   it("refuses settings that it assigns itself, such as the port", () => {

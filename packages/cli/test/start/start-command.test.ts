@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { SETTING_FIELDS, SETTINGS } from "@ferrite/node/config";
+import { memoryFacts } from "@ferrite/node/machine";
 import { run } from "../../src/program.ts";
 import { FakeWorld, type FakeNodeControl } from "../fixtures/fake-world.ts";
 
@@ -70,6 +71,14 @@ describe("ferrite start: settings", () => {
   it("accepts the configuration file as an argument, like redis-server", async () => {
     const { node, code } = await started([fileWith("port 7001"), "--maxclients", "30"]);
     expect(node.config).toMatchObject({ port: 7001, maxClients: 30 });
+    node.end(null);
+    expect(await code).toBe(0);
+  });
+
+  it("limits a node of a development cluster to its share of the memory", async () => {
+    const { node, code } = await started(["--local-nodes", "5"]);
+    expect(node.config.maxMemoryBytes).toBe(0);
+    expect(node.config.fallbackMaxMemoryBytes).toBeLessThan(memoryFacts(5).memoryShareBytes);
     node.end(null);
     expect(await code).toBe(0);
   });

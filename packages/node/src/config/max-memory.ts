@@ -1,4 +1,5 @@
 /** How much data fits into a node's memory. */
+import type { EvictionPolicy } from "../engine/commands/setting-declarations.ts";
 import type { NodeConfig } from "./node-config.ts";
 
 /** The overhead of a busy node: code, tables, connections and heap slack. */
@@ -32,4 +33,19 @@ export function enforcedMaxMemory(
   // Half is the default in a container.
   const fittingBytes = Math.max(advisedMaxMemory(started, memoryBytes), memoryBytes / 2);
   return Math.min(clusterBytes || Infinity, Math.max(Math.floor(fittingBytes), maxMemoryBytes));
+}
+
+type MaxMemory = Pick<NodeConfig, "maxMemoryBytes" | "fallbackMaxMemoryBytes">;
+
+/** The limit for the data of a running node. 0 means no limit. */
+export function dataLimitOf({ maxMemoryBytes, fallbackMaxMemoryBytes = 0 }: MaxMemory): number {
+  return maxMemoryBytes === 0 ? fallbackMaxMemoryBytes : maxMemoryBytes;
+}
+
+/**
+ * Whether the leader may move values and evict keys to stay within this node's limit. No operator has chosen the fallback limit, and
+ * an upgrade, a restore or a small new member may bring it below the data. It must therefore not meet a policy that evicts.
+ */
+export function mayFreeMemory({ maxMemoryBytes }: MaxMemory, policy: EvictionPolicy): boolean {
+  return maxMemoryBytes !== 0 || policy === "noeviction";
 }

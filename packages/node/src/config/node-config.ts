@@ -26,6 +26,8 @@ interface DerivedConfig {
   readonly logFormat: "pretty" | "json";
   /** `maxmemory` was not given, and follows from the container's memory. */
   readonly isMaxMemoryDerived?: true;
+  /** The limit while `maxmemory` is 0, if that was not given and no container sets one. It never causes an eviction. */
+  readonly fallbackMaxMemoryBytes?: number;
 }
 
 export interface NodeConfig
@@ -73,6 +75,8 @@ export interface HostFacts {
   readonly homeDirectory?: string;
   /** The memory limit of the process's container or systemd unit, if it has one. */
   readonly memoryLimitBytes?: number | undefined;
+  /** This node's part of the memory of the machine or of a parent cgroup. */
+  readonly memoryShareBytes?: number | undefined;
   /** If absent, a relative path resolves against the first candidate directory. */
   readonly exists?: (path: string) => boolean;
 }

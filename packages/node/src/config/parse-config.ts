@@ -1,4 +1,5 @@
 /** Builds a node's configuration from the collected settings: derives omitted values and rejects conflicts. */
+import { advisedMaxMemory } from "./max-memory.ts";
 import { join } from "node:path";
 import { atRestWarnings } from "./table/at-rest-settings.ts";
 import { tokenWarnings } from "./table/security-settings.ts";
@@ -130,12 +131,15 @@ function limitsForArguments({ values, originOf }: CollectedSettings): Partial<No
 
 /** All nodes hold the same data, so without a limit the kernel would kill all of them at about the same time. */
 function derivedMaxMemory(
-  { originOf }: CollectedSettings,
-  { memoryLimitBytes }: HostFacts,
+  { values, originOf }: CollectedSettings,
+  { memoryLimitBytes, memoryShareBytes }: HostFacts,
 ): Partial<NodeConfig> {
-  if (originOf("maxMemoryBytes") !== "default" || memoryLimitBytes === undefined) return {};
+  if (originOf("maxMemoryBytes") !== "default") return {};
   // Node.js may take the other half for its heap.
-  return { maxMemoryBytes: Math.floor(memoryLimitBytes / 2), isMaxMemoryDerived: true };
+  if (memoryLimitBytes !== undefined)
+    return { maxMemoryBytes: Math.floor(memoryLimitBytes / 2), isMaxMemoryDerived: true };
+  if (memoryShareBytes === undefined) return {};
+  return { fallbackMaxMemoryBytes: Math.floor(advisedMaxMemory(values, memoryShareBytes)) };
 }
 
 /** A host name may be invalid in a certificate. Such a machine needs `node-name` to join a cluster. */

@@ -408,10 +408,17 @@ describe("maxmemory", () => {
   const limited = { ...HOST, memoryLimitBytes: 2 ** 31 };
   it.each([
     ["defaults to half of the memory limit of a container", limited, {}, 2 ** 30],
-    ["has no limit outside a container", HOST, {}, 0],
+    ["is not set outside a container", HOST, {}, 0],
     ["can be turned off in a container", limited, { FERRITE_MAXMEMORY: "0" }, 0],
     ["can be set in a container", limited, { FERRITE_MAXMEMORY: "1500mb" }, 1500 * 2 ** 20],
   ])("%s", (_name, host, environment, bytes) => {
     expect(parse({ environment }, host).config.maxMemoryBytes).toBe(bytes);
+  });
+
+  it("falls back to what fits into the machine, unless it is set to 0", () => {
+    const machine = { ...HOST, memoryShareBytes: 10_000 * 2 ** 20 };
+    expect(parse({}, machine).config.fallbackMaxMemoryBytes).toBe(8016 * 2 ** 20);
+    const environment = { FERRITE_MAXMEMORY: "0" };
+    expect(parse({ environment }, machine).config.fallbackMaxMemoryBytes).toBeUndefined();
   });
 });

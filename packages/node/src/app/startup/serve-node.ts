@@ -8,7 +8,7 @@ import { isolationRule } from "../../engine/shards/slot-map.ts";
 import { ElementIndex } from "../../search/vector-set-index/element-index.ts";
 import { KeyEvents } from "../../server/redis/key-events.ts";
 import { formatHostPort } from "../../config/host-port.ts";
-import { enforcedMaxMemory } from "../../config/max-memory.ts";
+import { dataLimitOf, enforcedMaxMemory, mayFreeMemory } from "../../config/max-memory.ts";
 import { REDACTED } from "../../config/show.ts";
 import { everyInterval } from "../../platform/os/shared-wakes.ts";
 import { Readiness } from "../../cluster/replica/readiness.ts";
@@ -318,6 +318,7 @@ export async function serveNode(
   const tlsPort = tlsAddresses[0]?.port ?? config.tlsPort;
   settings.adopt({ ...settings.current(), port: resp.at(0)?.port ?? null, tlsPort });
   parts.add("RESP server", () => server.stop(), CLIENTS_TIMEOUT_MS);
+  const applyMemoryLimit = deferMemoryLimit(node);
   running.start();
   const clockNotice = new ClockNotice(logger);
   const checkClock = (): void => clockNotice.look(view.clockOffsetMs());
@@ -345,7 +346,8 @@ export async function serveNode(
     () => null,
     (error: Error) => error,
   );
-  void booted.then(() => {
+  void booted.then((problem) => {
+    if (problem === null) applyMemoryLimit();
     // Without HTTP, no client can query this node's semantic cache directly.
     if (http !== null) answers.beginIfMany(Math.random);
   });
@@ -406,13 +408,25 @@ function followSettings(node: RunningNode, server: RespServer, access: NodeAcces
     if (fields.has("peerAllowedSan") || fields.has("tlsCloseExpired")) links.network.reviewLinks();
     if (fields.has("region") || fields.has("availabilityZone")) links.network.announce();
     replica.access.maxStalenessMs = changed.aclMaxStalenessMs;
-    replica.eviction.limits.own = changed.maxMemoryBytes;
+    replica.eviction.limits.own = dataLimitOf(changed);
     replica.eviction.samples = changed.maxMemorySamples;
     running.useCounting.logFactor = changed.lfuLogFactor;
     running.useCounting.decayMinutes = changed.lfuDecayMinutes;
     if (fields.has("logLevel")) logger.level = changed.logLevel;
   });
   followMaxMemory(node);
+}
+
+/**
+ * Keeps this node's limit from evicting keys until the returned function is called. A restart may lower `maxmemory` and add `maxdisk`,
+ * and the cluster learns of the quota only after the start.
+ */
+function deferMemoryLimit({ settings, replica }: RunningNode): () => void {
+  let isDeferred = true;
+  replica.eviction.limits.ownApplies = () =>
+    !isDeferred &&
+    mayFreeMemory(settings.current(), replica.machine.settings.current.maxMemoryPolicy);
+  return () => void (isDeferred = false);
 }
 
 /** Changes this node's limit in the step that applies the cluster's, so that eviction never sees a new policy with the former limit. */

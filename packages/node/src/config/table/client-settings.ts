@@ -141,7 +141,7 @@ export const CLIENT_SETTINGS = settingGroup("clients", {
     kind: bytes({ min: 0, max: Number.MAX_SAFE_INTEGER }),
     defaultText: "0",
     defaultMeaning:
-      "half of the memory limit of the container or systemd unit, or no limit without one",
+      "half of the memory limit of the container or systemd unit, or else what fits into the machine, without evicting",
     about:
       "Memory limit for keys, values and search indexes. At the limit, keys are evicted " +
       "according to `maxmemory-policy`, or writes that need more memory fail with OOM. 0 means " +

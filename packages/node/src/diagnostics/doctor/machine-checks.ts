@@ -4,7 +4,7 @@ import type { CheckResult } from "../../server/commands/checkup-view.ts";
 import { memoryLimit, type MemoryLimit } from "../../platform/os/memory-limit.ts";
 import { OPEN_FILES_RESERVED, openFilesCount, openFilesMax } from "../../platform/os/open-files.ts";
 import { CLOCK_OFFSET_MS_MAX } from "../../cluster/replica/clocks/majority-clock.ts";
-import { advisedMaxMemory, overheadBytes } from "../../config/max-memory.ts";
+import { advisedMaxMemory, dataLimitOf, overheadBytes } from "../../config/max-memory.ts";
 import { toSet, type CheckedNode } from "./checked-node.ts";
 import { error, good, sizeText, timeText, unknown, warning } from "./results.ts";
 
@@ -31,7 +31,7 @@ export function memoryCheck(
   heapBytesMax: number,
 ): CheckResult {
   const name = "memory";
-  const { maxMemoryBytes } = node.config;
+  const maxMemoryBytes = dataLimitOf(node.config);
   const usedBytes = node.live?.usedBytes ?? 0;
   const whose = limit.isOfGroup ? "this process's cgroup" : "this machine";
   const seen = `${sizeText(limit.bytes)} of memory for ${whose}, maxmemory ${maxMemoryBytes === 0 ? "without a limit" : sizeText(maxMemoryBytes)}`;
@@ -66,6 +66,11 @@ export function memoryCheck(
         `values (now ${sizeText(usedBytes)}) and indexes, but not client buffers`,
       command: toSet(node, "maxMemoryBytes", `${Math.ceil(lessBytes / MEBIBYTE)}mb`),
     });
+  }
+  const isFallback = maxMemoryBytes !== node.config.maxMemoryBytes;
+  if (isFallback && (node.live?.hasEvictable ?? node.config.maxMemoryPolicy !== "noeviction")) {
+    const cause = "maxmemory is not set, so writes fail at this limit and no key is evicted";
+    return warning(name, { symptom: seen, cause, command });
   }
   if (maxMemoryBytes > 0) return good(name, seen);
   if (!limit.isOfGroup && usedBytes < limit.bytes * LARGE_SHARE) return good(name, seen);

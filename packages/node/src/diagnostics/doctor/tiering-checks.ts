@@ -1,4 +1,5 @@
 /** Checks that values can move to disk, that they are intact, and that the volume can hold `maxdisk`. */
+import { dataLimitOf } from "../../config/max-memory.ts";
 import type { CheckResult } from "../../server/commands/checkup-view.ts";
 import { keyList, type TieringFacts } from "../../cluster/replica/tiering/tiering-facts.ts";
 import type { DiskSpace } from "../../platform/os/disk-space.ts";
@@ -47,7 +48,7 @@ function quotaCheck(node: CheckedNode, quotaBytes: number): CheckResult {
   const name = "tiering";
   const { live, config } = node;
   const quota = `maxdisk is ${quotaBytes === 0 ? "0" : sizeText(quotaBytes)}`;
-  if (quotaBytes > 0 && config.maxMemoryBytes === 0) {
+  if (quotaBytes > 0 && dataLimitOf(config) === 0) {
     return warning(name, {
       symptom: `${quota}, but maxmemory is not set`,
       cause:
@@ -90,7 +91,7 @@ function volumeChecks(
   const name = "tiering-volume";
   // The size of a stopped node's segment files is not known, so the whole volume counts.
   const usableBytes = node.live === null ? sizeBytes : freeBytes + node.live.tiering.diskBytes;
-  const besidesBytes = SNAPSHOT_AND_LOG_PER_MEMORY * node.config.maxMemoryBytes;
+  const besidesBytes = SNAPSHOT_AND_LOG_PER_MEMORY * dataLimitOf(node.config);
   const neededBytes = FILES_PER_QUOTA * quotaBytes + besidesBytes;
   const symptom =
     `at maxdisk, the segment files, the next snapshot and the log need ${sizeText(neededBytes)}; ` +

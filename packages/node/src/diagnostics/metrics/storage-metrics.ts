@@ -59,7 +59,7 @@ export function keyspaceMetrics(source: KeyspaceMetricsSource): Metric[] {
         "Memory used for keys, values and their index. It counts towards maxmemory.",
       ],
     }),
-    gauge("ferrite_keyspace_limit_bytes", "The maxmemory setting; 0 means no limit.", () =>
+    gauge("ferrite_keyspace_limit_bytes", "The enforced maxmemory; 0 means no limit.", () =>
       source.memoryLimitBytes(),
     ),
     gauge(

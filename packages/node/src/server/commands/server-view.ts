@@ -94,8 +94,8 @@ export interface ServerView {
   readinessRefusal(): string | null;
   /** CONFIG GET and SET; see config/. */
   readonly settings: SettingsView;
-  /** The limit that this node enforces, which may be below the cluster's `maxmemory`. */
-  config(): { readonly maxMemoryBytes: number };
+  /** The limit that this node enforces, which may be below the cluster's `maxmemory`. 0 means no limit. */
+  dataLimitBytes(): number;
   readonly replica: ReplicaView;
   readonly shards: ShardsView;
   readonly ending: ShutdownView;

@@ -17,9 +17,12 @@ let client: RawClient;
 let warnings: string[] = [];
 /** The memory limit of the node's container. */
 let memoryLimitBytes: number | undefined;
+/** The memory of the node's machine. */
+let memoryShareBytes: number | undefined;
 
 beforeEach(() => {
   memoryLimitBytes = undefined;
+  memoryShareBytes = undefined;
   directory = mkdtempSync(join(tmpdir(), "ferrite-first-settings-"));
 });
 
@@ -49,6 +52,7 @@ async function start(...lines: readonly string[]): Promise<void> {
     workingDirectory: directory,
     isTerminal: false,
     memoryLimitBytes,
+    memoryShareBytes,
   };
   warnings = [];
   const { config } = parseConfig({ file: readConfigFile(path, host) }, host);
@@ -149,6 +153,69 @@ it("a node neither enforces nor saves a maxmemory above its memory", async () =>
   }
   expect(warnings.join()).toContain("does not fit into this node's memory");
 });
+
+/** Stores 100 keys with 10 MB. */
+async function fill(): Promise<void> {
+  for (let key = 0; key < 100; key++) await client.ask("SETRANGE", `k${key}`, "99999", "x");
+}
+
+async function expectTieredWithoutEviction(): Promise<void> {
+  await expect
+    .poll(() => client.ask("INFO", "tiering"), { timeout: 30_000 })
+    .toMatch(/cold_keys:[1-9]/);
+  expect(await client.ask("DBSIZE")).toBe(":100\r\n");
+}
+
+it.each(["noeviction", "allkeys-lru"])(
+  "a node that holds more than fits into its machine keeps all keys and refuses to grow (%s)",
+  async (policy) => {
+    await start(`maxmemory-policy ${policy}`);
+    await fill();
+    memoryShareBytes = 16e6;
+    await start(`maxmemory-policy ${policy}`);
+    for (const command of [["PING"], ["CONFIG", "SET", "maxmemory", "0"], ["CONFIG", "REWRITE"]]) {
+      expect(await client.ask(...command)).toMatch(/^\+/);
+      expect(await enforcedLimit()).toBe(4e6);
+      expect(await client.ask("SET", "more", "x")).toMatch(/^-OOM /);
+      expect(await client.ask("DEL", "missing")).toBe(":0\r\n");
+      expect(await client.ask("DBSIZE")).toBe(":100\r\n");
+    }
+    expect(readFileSync(join(directory, "redis.conf"), "utf8")).not.toMatch(/^maxmemory [1-9]/m);
+    expect(await client.ask("CONFIG", "SET", "maxmemory", "20m")).toBe("+OK\r\n");
+    expect(await client.ask("SET", "more", "x")).toBe("+OK\r\n");
+  },
+);
+
+it("maxdisk moves values to disk at the limit that follows from the machine's memory", async () => {
+  memoryShareBytes = 16e6;
+  await start("maxdisk 1gb");
+  await fill();
+  await expectTieredWithoutEviction();
+});
+
+it("a cache that restarts with a lower maxmemory and a disk quota evicts no key", async () => {
+  await start("maxmemory 64mb", "maxmemory-policy allkeys-lru");
+  await fill();
+  await start("maxmemory 4mb", "maxmemory-policy allkeys-lru", "maxdisk 1gb");
+  await expectTieredWithoutEviction();
+});
+
+it("a cache that restarts with a lower maxmemory and no disk quota evicts keys", async () => {
+  await start("maxmemory 64mb", "maxmemory-policy allkeys-lru");
+  await fill();
+  await start("maxmemory 4mb", "maxmemory-policy allkeys-lru");
+  await expect.poll(() => client.ask("DBSIZE"), { timeout: 30_000 }).toMatch(/^:[1-4]\d\r/);
+});
+
+it.each(["maxmemory 4mb maxdisk 1gb", "maxdisk 1gb maxmemory 4mb"])(
+  "CONFIG SET %s evicts no key of a cache",
+  async (pairs) => {
+    await start("maxmemory-policy allkeys-lru");
+    await fill();
+    expect(await client.ask("CONFIG", "SET", ...pairs.split(" "))).toBe("+OK\r\n");
+    await expectTieredWithoutEviction();
+  },
+);
 
 it("a restart applies an edited eviction policy and disk quota together, so that no key is evicted", async () => {
   await start("maxmemory 64mb");

@@ -233,6 +233,17 @@ it("eviction respects a follower that has too little memory for the cluster's ma
   expectSameState(LIMIT_BYTES);
 });
 
+it("a limit that does not apply yet causes no eviction, on the leader or through a report", () => {
+  started("allkeys-lru");
+  fill(0, 600);
+  for (const { replica } of cluster.nodes) {
+    replica.eviction.limits.ownApplies = () => false;
+    replica.eviction.limits.own = 1;
+  }
+  cluster.run(3000);
+  expect(leader().replica.keyspace.size).toBe(600);
+});
+
 it("no key is evicted after the switch to noeviction, even if evictions were in flight", () => {
   started("allkeys-lru");
   fill(0, 600);

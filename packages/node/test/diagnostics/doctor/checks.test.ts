@@ -68,6 +68,15 @@ describe("the memory check", () => {
     expect(memoryCheck(full, machine, heap).state).toBe("warning");
   });
 
+  it("warns that a cache does not evict at the limit that follows from the machine's memory", () => {
+    const check = (hasEvictable: boolean): CheckResult => {
+      const { config, live } = running({}, { hasEvictable });
+      const node = { config: { ...config, fallbackMaxMemoryBytes: 3 * GIBIBYTE }, live };
+      return memoryCheck(node, { ...container, isOfGroup: false }, heap);
+    };
+    expect([check(false).state, check(true).state]).toEqual(["good", "warning"]);
+  });
+
   it("warns if the process already uses nearly all of the container's memory, even though maxmemory is well below that limit", () => {
     const taking = (gibibytes: number) => {
       const live = { usedBytes: 2 * GIBIBYTE, residentBytes: gibibytes * GIBIBYTE };

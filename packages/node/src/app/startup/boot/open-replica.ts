@@ -1,4 +1,5 @@
 /** Recovers the state on disk and creates a replica with the real clock, disk and peer links. */
+import { dataLimitOf } from "../../../config/max-memory.ts";
 import {
   KeyspaceError,
   type SnapshotFiles,
@@ -114,7 +115,7 @@ function beginColdReplay(node: JoinedNode, cold: ColdTier, machine: StateMachine
   const { config, links } = node;
   const gate = new ReplayGate(cold, machine, {
     commands: node.table,
-    maxMemoryBytes: config.maxMemoryBytes,
+    maxMemoryBytes: dataLimitOf(config),
     after: (delayMs, run) => void setTimeout(run, delayMs),
     connect: (onPayload) => {
       links.network.setMembers({ ...linkedMembers(machine.members, false), isBehind: true });
@@ -351,7 +352,7 @@ function replicaLimits(config: NodeConfig): ReplicaLimits {
     serveStaleData: config.replicaServeStaleData,
     leaseReads: config.leaseReads,
     leaseDelayMsMax: config.leaseDelayMsMax,
-    maxMemoryBytes: config.maxMemoryBytes,
+    maxMemoryBytes: dataLimitOf(config),
     memory: { processBytes: memoryLimit().bytes, heapBytes: getHeapStatistics().heap_size_limit },
     maxMemorySamples: config.maxMemorySamples,
     aclMaxStalenessMs: config.aclMaxStalenessMs,

@@ -2,6 +2,7 @@
  * Starts a node's HTTP servers, including the temporary one that serves health probes during startup. Fastify and the
  * metrics load on demand, so a node without an HTTP port starts faster and uses less memory.
  */
+import { dataLimitOf } from "../../../config/max-memory.ts";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Logger } from "pino";
 import { hasEvictable } from "../../../engine/commands/memory-refusals.ts";
@@ -238,7 +239,7 @@ export async function startHttp(node: ServingNode): Promise<HttpServerHandle | n
       server,
       keyspace: {
         keyspace: () => view.keyspace,
-        memoryLimitBytes: () => settings.current().maxMemoryBytes,
+        memoryLimitBytes: () => dataLimitOf(settings.current()),
         hasEvictable: () => hasEvictable(view.settings.current.maxMemoryPolicy, view.keyspace),
       },
       logins: access.loginSource(),

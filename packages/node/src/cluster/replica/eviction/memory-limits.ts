@@ -39,6 +39,8 @@ type Report = Extract<EvictionWord, { readonly kind: "memoryLimit" | "memoryCapa
 export class MemoryLimits {
   /** Bytes; 0: this node has no limit. */
   own: number;
+  /** While this returns false, no key is evicted and no value is moved because of `own`. */
+  ownApplies: () => boolean = () => true;
   readonly #clusterBytes: () => number | undefined;
   readonly #reported: Map<NodeId, Report & { readonly untilMs: number }> = new Map();
   #nextReportMs = 0;
@@ -50,7 +52,7 @@ export class MemoryLimits {
 
   /** Infinity if no member has a limit. */
   lowest(nowMs: number): number {
-    let lowest = this.own === 0 ? Infinity : this.own;
+    let lowest = this.own === 0 || !this.ownApplies() ? Infinity : this.own;
     for (const [id, { kind, bytes, untilMs }] of this.#reported) {
       if (nowMs > untilMs || kind !== this.#kind()) this.#reported.delete(id);
       else lowest = Math.min(lowest, bytes);
@@ -65,7 +67,7 @@ export class MemoryLimits {
   /** The report to send now, or null. */
   dueReport(usedBytes: number, nowMs: number): Report | null {
     if (this.own === 0 || usedBytes < this.own * NEAR || nowMs < this.#nextReportMs) return null;
-    if (this.own === this.#clusterBytes()) return null;
+    if (this.own === this.#clusterBytes() || !this.ownApplies()) return null;
     this.#nextReportMs = nowMs + REPORT_INTERVAL_MS;
     return { kind: this.#kind(), bytes: this.own };
   }

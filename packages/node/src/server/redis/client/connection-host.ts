@@ -1,4 +1,5 @@
 /** What all connections of a server share. It reaches the replica only through `WritePath` and `ReplicaView`. */
+import { dataLimitOf } from "../../../config/max-memory.ts";
 import { randomBytes } from "node:crypto";
 import type { AccessControl } from "../../../security/authorization/access-control.ts";
 import type { AccessService } from "../../../security/authorization/access-service.ts";
@@ -442,5 +443,9 @@ export abstract class ConnectionHost implements ServerView {
     const now = this.replica.logicalNowMs() * 1000 + (this.clock.nowMicroseconds() % 1000);
     const isRepeated = now <= this.#lastMicroseconds && now > this.#lastMicroseconds - 2000;
     return (this.#lastMicroseconds = isRepeated ? this.#lastMicroseconds + 1 : now);
+  }
+
+  dataLimitBytes(): number {
+    return dataLimitOf(this.config());
   }
 }

@@ -122,6 +122,7 @@ export class Pipeline implements WriteClient {
   /** Call this before submitting a write that `grows`, or its transaction. It then waits for earlier writes if the total is too large. */
   expectGrowth(command: WriteCommand, argv: Argv): void {
     const { host } = this.#client;
+    // The fallback limit needs no estimates, because the memory ceiling of apply bounds the excess.
     if (host.config().maxMemoryBytes === 0) return;
     const { bytes, isCopy } = growthOf(command, argv, this.#client);
     this.#writes.expect(Math.min(bytes, host.limits.writeBytesInFlightMax), isCopy);

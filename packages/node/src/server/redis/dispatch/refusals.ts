@@ -1,4 +1,5 @@
 /** Decides whether a client may run a command now. Transactions and plain requests share these checks. */
+import { dataLimitOf, mayFreeMemory } from "../../../config/max-memory.ts";
 import type { RunnableCommand } from "../../../engine/commands/command.ts";
 import { isForScripts } from "../../../engine/commands/scripting/for-scripts.ts";
 import type { ClientStream } from "../client/client-stream.ts";
@@ -55,12 +56,14 @@ export function memoryRefusal(host: ConnectionHost): string | null {
 
 /** Like `memoryRefusal`, but checks only `maxmemory`. */
 export function outOfMemory(host: ConnectionHost): string | null {
-  const { maxMemoryBytes } = host.config();
-  if (maxMemoryBytes === 0) return null;
+  const config = host.config();
+  const limitBytes = dataLimitOf(config);
+  if (limitBytes === 0) return null;
   const { replica } = host;
   const { keyspace, settings } = replica;
-  if (keyspace.dataBytes + replica.searchIndexBytes() <= maxMemoryBytes) return null;
-  return freesMemory(settings.current, keyspace) ? null : OOM;
+  if (keyspace.dataBytes + replica.searchIndexBytes() <= limitBytes) return null;
+  const mayFree = mayFreeMemory(config, settings.current.maxMemoryPolicy);
+  return mayFree && freesMemory(settings.current, keyspace) ? null : OOM;
 }
 
 export function runsScript(command: RunnableCommand): boolean {

@@ -7,7 +7,7 @@ import { memoryFigures, percentOf } from "../memory/memory-figures.ts";
 
 export function memoryLines(server: ServerView): readonly InfoLine[] {
   const { used, peak, resident, dataset, searchIndexes, process, clients } = memoryFigures(server);
-  const limit = server.config().maxMemoryBytes;
+  const limit = server.dataLimitBytes();
   return [
     ["used_memory", used],
     ["used_memory_human", humanBytes(used)],

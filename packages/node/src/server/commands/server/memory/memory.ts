@@ -28,7 +28,7 @@ const SMALL_BYTES = 64 * 1024 * 1024;
 export function memoryReport(server: ServerView): string {
   const { used, peak, searchIndexes, process, clients } = memoryFigures(server);
   const { dataBytes, usedBytes } = server.replica.keyspace;
-  const limit = server.config().maxMemoryBytes;
+  const limit = server.dataLimitBytes();
   const found: string[] = [];
   // With tiering, the memory is meant to be nearly full.
   const { maxDiskBytes, isExhausted } = server.replica.tiering();
