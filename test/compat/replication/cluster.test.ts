@@ -32,7 +32,12 @@ describe.skipIf(missing)("a Redis replica of a cluster that keeps some values on
   const call = (line: string, index = 0) => cluster.call(index, ...line.split(" "));
 
   beforeAll(async () => {
-    const settings = { maxmemory: "16mb", maxdisk: "1gb", "request-work-limit": "200" };
+    const settings = {
+      maxmemory: "16mb",
+      maxdisk: "1gb",
+      "request-work-limit": "200",
+      "repl-allow-incomplete": "yes",
+    };
     cluster = await TestCluster.start({ settings });
     await cluster.newestLevel();
   });
@@ -97,7 +102,7 @@ describe.skipIf(missing)("a Redis replica of a cluster that keeps some values on
     expect(await infoOf(at(1))).toMatchObject({ sync_partial_ok: "1", sync_full: "0" });
   });
 
-  test("is not sent data types that Redis cannot store, and the node reports the omission in its log and in INFO", async () => {
+  test("is not sent data types that Redis cannot store with repl-allow-incomplete, and the node reports the omission in its log and in INFO", async () => {
     await call("BF.ADD seen a");
     const replica = await follow(cluster.nodes[2].port);
     await caughtUp(at(2), replica.session);

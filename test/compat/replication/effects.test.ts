@@ -1,11 +1,12 @@
 /** Sends random commands to a Ferrite node, and compares the node's data with that of a real Redis or Valkey replica. */
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { setTimeout as delay } from "node:timers/promises";
+import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import type { NodeSession } from "../../../packages/cli/src/connection/node-session.ts";
 import { OneNode } from "../../../packages/cli/test/user/one-node.ts";
 import { scaled } from "../../depth.ts";
 import { openSession } from "../key-contents.ts";
 import { missingRedisOrValkey, REDIS_SERVER, VALKEY_SERVER } from "../redis-server.ts";
-import { randomWrites } from "./random-writes.ts";
+import { randomWrites, rescuedWrites, SHORT_LIFE_MS } from "./random-writes.ts";
 import { expectEqualData, infoOf, send, startReplica, type Replica } from "./replica.ts";
 
 const FIRST_SEED = Number(process.env["COMPAT_FIRST_SEED"] ?? 1);
@@ -22,7 +23,8 @@ describe.skipIf(missingRedisOrValkey() !== null).each([
   let replica: Replica;
 
   beforeAll(async () => {
-    const settings = { "enable-debug-command": "yes" };
+    // The random commands include types that these servers cannot store.
+    const settings = { "enable-debug-command": "yes", "repl-allow-incomplete": "yes" };
     node = await OneNode.start(() => Promise.resolve(settings));
     source = openSession(Number(node.port));
     expect(await source.askOne("CONFIG", "SET", "request-work-limit", "20")).toBe("OK");
@@ -44,7 +46,14 @@ describe.skipIf(missingRedisOrValkey() !== null).each([
     expect(prepared).toEqual(["OK", "OK"]);
     for (let batch = 0; batch < BATCHES; batch++) {
       const requests = randomWrites(seed + batch * 1200, REQUESTS, name === "Redis");
-      await send(Number(node.port), requests);
+      if (batch < BATCHES - 1) await send(Number(node.port), requests);
+      else {
+        // By the replica's clock, the short expiry times have passed when it applies these writes.
+        await replica.whilePaused(async () => {
+          await send(Number(node.port), [...requests, ["SELECT", "0"], ...rescuedWrites(seed, 20)]);
+          await delay(SHORT_LIFE_MS);
+        });
+      }
       await check(`seed ${seed}, batch ${batch}`);
     }
   }
@@ -56,6 +65,34 @@ describe.skipIf(missingRedisOrValkey() !== null).each([
     // because each one hides errors in the replicated commands.
     expect(Number((await infoOf(source))["sync_full"])).toBeLessThan(2 + SEEDS / 10);
   });
+
+  test.skipIf(name !== "Redis")(
+    "gets an entry whose idempotent ID it still remembers, and recognizes the others after a promotion",
+    async () => {
+      const add = (key: string) => ["XADD", key, "IDMP", "shop", "order-17", "*", "item", "book"];
+      await source.ask([
+        ["FLUSHALL"],
+        ["XADD", "brief", "1-1", "a", "b"],
+        ["XCFGSET", "brief", "IDMP-DURATION", "1"],
+      ]);
+      const first = await source.askOne(...add("orders"));
+      await expectEqualData(source, replica.session);
+      await replica.whilePaused(async () => {
+        await source.askOne(...add("brief"));
+        await vi.waitUntil(
+          async () => (await source.ask([add("brief"), ["XLEN", "brief"]]))[1] === 3,
+          { timeout: 30_000, interval: 200 },
+        );
+      });
+      await expectEqualData(source, replica.session);
+      const promoted = await replica.session.ask([
+        ["REPLICAOF", "NO", "ONE"],
+        add("orders"),
+        ["REPLICAOF", "127.0.0.1", node.port],
+      ]);
+      expect(promoted[1]).toBe(first);
+    },
+  );
 
   test("has the same data as the node if its full synchronization overlaps with random commands", async () => {
     for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS / 5; seed++) {

@@ -134,6 +134,39 @@ const REDIS_8: readonly Maker[] = [
   (g) => ["VREM", "vectors", g.word(["x", "y"])],
 ];
 
+/** The lifetime of keys and fields in `rescuedWrites`. */
+export const SHORT_LIFE_MS = 150;
+
+/** Transactions that give keys and fields a short life, write to them, and then remove or extend their expiry times. */
+export function rescuedWrites(seed: number, count: number): string[][] {
+  const random = new Prng(seed);
+  const life = String(SHORT_LIFE_MS);
+  return Array.from({ length: count }, (_, at) => `rescued${seed}:${at}`).flatMap((key) => {
+    const fields = (): string => random.pick(["FIELDS 1 a", "FIELDS 1 b", "FIELDS 2 a b"]);
+    const steps = (): string[] => [
+      `HPERSIST ${key} ${fields()}`,
+      `HGETEX ${key} PERSIST ${fields()}`,
+      `HGETEX ${key} PX 900000 ${fields()}`,
+      `HPEXPIRE ${key} 900000 ${random.pick(["XX", "GT"])} ${fields()}`,
+      `HSETEX ${key} KEEPTTL FIELDS 1 a 5`,
+      `HINCRBY ${key} b 1`,
+      `HSETNX ${key} a 6`,
+      `HSET ${key} b 7`,
+      `HDEL ${key} a`,
+      `HGETDEL ${key} FIELDS 1 b`,
+      `COPY ${key} ${key}:copy; RENAME ${key}:copy ${key}`,
+      `MOVE ${key} 1; SELECT 1; MOVE ${key} 0; SELECT 0`,
+      `PEXPIRE ${key} ${life}; HSET ${key} c 8; PERSIST ${key}`,
+    ];
+    const lines = [
+      `MULTI; HSET ${key} a 1 b 2; HPEXPIRE ${key} ${life} FIELDS 2 a b`,
+      ...Array.from({ length: 3 }, () => random.pick(steps())),
+      `HPEXPIRE ${key} 900000 XX FIELDS 2 a b; EXEC`,
+    ];
+    return lines.flatMap((line) => line.split("; ")).map((line) => line.split(" "));
+  });
+}
+
 /** A few of the requests are grouped into transactions, or run by a script. */
 export function randomWrites(seed: number, count: number, hasRedis8: boolean): string[][] {
   const random = new Prng(seed);

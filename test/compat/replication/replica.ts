@@ -19,6 +19,9 @@ const REPEATS_FOR_MS = 5000;
 export interface Replica {
   readonly port: number;
   readonly session: NodeSession;
+  /** Stops the process while `work` runs, so that it applies the stream late. */
+  whilePaused(work: () => Promise<void>): Promise<void>;
+  log(): Promise<string>;
   stop(): Promise<void>;
 }
 
@@ -35,7 +38,17 @@ export async function startReplica(
     session.close();
     await server.stop();
   };
-  return { port, session, stop };
+  const whilePaused = async (work: () => Promise<void>): Promise<void> => {
+    const pid = Number(/process_id:(\d+)/.exec(await session.askText("INFO", "server"))![1]);
+    process.kill(pid, "SIGSTOP");
+    await work().finally(() => process.kill(pid, "SIGCONT"));
+  };
+  return { port, session, whilePaused, log: () => logOf(session), stop };
+}
+
+async function logOf(replica: NodeSession): Promise<string> {
+  const [, directory] = strings(await replica.askOne("CONFIG", "GET", "dir"));
+  return readFileSync(join(directory, LOG), "latin1");
 }
 
 export async function infoOf(session: NodeSession): Promise<Record<string, string>> {
@@ -70,8 +83,7 @@ export async function expectEqualData(
   { label = "", databases = DATABASES } = {},
 ): Promise<void> {
   await caughtUp(source, replica);
-  const [, directory] = strings(await replica.askOne("CONFIG", "GET", "dir"));
-  const log = readFileSync(join(directory, LOG), "latin1").split("\n");
+  const log = (await logOf(replica)).split("\n");
   expect(
     log.filter((line) => line.includes("CRITICAL")),
     label,

@@ -33,6 +33,7 @@ export const CHANGED_REQUESTS: readonly string[][] = requestsOf([
   "XREADGROUP GROUP g a STREAMS @stream @stream 0",
   "ZRANK @scores a NONSENSE",
   // Changed in 0.5.0.
+  "DUMP @bloom",
   "TIME",
   "UNLOCK @missing owner",
 ]);

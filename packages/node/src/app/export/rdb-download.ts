@@ -4,8 +4,8 @@ import { setImmediate, setTimeout as delay } from "node:timers/promises";
 import type { SnapshotMeta } from "@ferrite/raft";
 import type { Logger } from "pino";
 import type { Backups } from "../../cluster/replica/snapshots/backups.ts";
-import type { SyncRequest } from "../../cluster/replica/replica-view.ts";
-import { ANY_REDIS, type RdbTarget } from "../../engine/rdb/file-writer.ts";
+import type { ReplicaHandshake, SyncRequest } from "../../cluster/replica/replica-view.ts";
+import { ANY_REDIS, FERRITE_IMPORT, type RdbTarget } from "../../engine/rdb/file-writer.ts";
 import type { FeedRecord } from "../../engine/state-machine/feed/change-feed.ts";
 import { OmissionCounts, findOmissions, snapshotRdbPieces, type Omission } from "./snapshot-rdb.ts";
 import { gather, type ReadSegment } from "./segment-reading.ts";
@@ -35,13 +35,26 @@ export interface RdbDownloadPorts {
 export interface RdbDownload extends Pick<SyncRequest, "client" | "handshake" | "isWanted"> {
   /** Called before the first byte is sent, with the position of the snapshot in the replication stream. */
   readonly onStart: (feed: FeedRecord | undefined) => void;
-  /** Only a replica gets a file that lacks something. */
+  /** Only a replica gets a file that lacks something, and only with `repl-allow-incomplete`. */
   readonly onOmitted: (omission: Omission) => void;
 }
 
 /** The message is meant for the client. */
 export class SyncRefused extends Error {
   override readonly name: string = "SyncRefused";
+}
+
+/** The client would get a copy that lacks data. */
+export class IncompleteCopy extends SyncRefused {
+  override readonly name: string = "IncompleteCopy";
+
+  constructor(lacking: string, { wantsStream }: ReplicaHandshake) {
+    super(
+      wantsStream
+        ? `the replica would lack ${lacking}; set repl-allow-incomplete to accept that, or repl-json if it lacks only JSON and has the module`
+        : `ERR the RDB file would lack ${lacking}; \`ferrite export\` writes everything else, and \`ferrite backup\` everything`,
+    );
+  }
 }
 
 /** A node serves one download at a time. */
@@ -86,8 +99,17 @@ async function send(ports: RdbDownloadPorts, download: RdbDownload, name: string
   const headerEnd = keyspaceStart(await read(0, 4))!;
   const { feed } = stateHeader(await read(0, headerEnd), headerEnd);
   const lacksJson = handshake.wantsStream && feed?.hasJson !== true;
-  const target = { ...targetOf(handshake.valkeyVersion), lacksJson };
-  if (!handshake.wantsStream) await refuseOmissions(snapshot(), target);
+  const target = { ...targetOf(handshake), lacksJson };
+  const mayOmit = handshake.wantsStream && feed?.allowsOmissions === true;
+  const omissions = new OmissionCounts();
+  // Once the file has begun, the client can no longer be told why it ends.
+  if (!mayOmit && !handshake.isFerrite)
+    await findOmissions(snapshot(), { target, onOmitted: omissions.add });
+  if (omissions.text !== "") throw new IncompleteCopy(omissions.text, handshake);
+  const refuse = (omission: Omission): never => {
+    omissions.add(omission);
+    throw new IncompleteCopy(omissions.text, handshake);
+  };
   const facts = new Map([
     ["ferrite-index", String(held.index)],
     ["ctime", String(Math.floor(Date.now() / 1000))],
@@ -106,7 +128,7 @@ async function send(ports: RdbDownloadPorts, download: RdbDownload, name: string
     lengthBytes += piece.length;
   const mark = randomBytes(MARK_BYTES).toString("hex");
   let isFirst = true;
-  for await (const piece of file(handshake.wantsStream ? download.onOmitted : refuseOmission)) {
+  for await (const piece of file(mayOmit ? download.onOmitted : refuse)) {
     if (isFirst) {
       download.onStart(feed);
       client.push(Buffer.from(handshake.readsMark ? `$EOF:${mark}\r\n` : `$${lengthBytes}\r\n`));
@@ -121,24 +143,11 @@ async function send(ports: RdbDownloadPorts, download: RdbDownload, name: string
   if (handshake.readsMark) client.push(Buffer.from(mark));
 }
 
-function targetOf(valkeyVersion: string | null): RdbTarget {
+export function targetOf({ isFerrite, valkeyVersion }: ReplicaHandshake): RdbTarget {
+  if (isFerrite) return FERRITE_IMPORT;
   if (valkeyVersion === null) return ANY_REDIS;
   const [major, minor] = valkeyVersion.split(".").map(Number);
   return { server: "valkey", version: major * 100 + minor };
-}
-
-/** Once the file has begun, `redis-cli` can no longer be told that it is incomplete. @throws SyncRefused */
-async function refuseOmissions(snapshot: AsyncIterable<Buffer>, target: RdbTarget): Promise<void> {
-  const omissions = new OmissionCounts();
-  await findOmissions(snapshot, { target, onOmitted: omissions.add });
-  if (omissions.text === "") return;
-  throw new SyncRefused(
-    `ERR the RDB file would lack ${omissions.text}; \`ferrite export\` writes everything else, and \`ferrite backup\` everything`,
-  );
-}
-
-function refuseOmission(): never {
-  throw new Error("Redis cannot load a part of the snapshot");
 }
 
 /** Waits until the client has room for another piece. Returns false if `isWanted` does. @throws if the client stops reading */

@@ -7,9 +7,12 @@ import { splitAddress } from "../../engine/commands/arguments/host-and-port.ts";
 import type {
   ConnectedReplica,
   FeedFacts,
+  ReplicaHandshake,
   ReplicaSourceView,
   SyncRequest,
 } from "../../cluster/replica/replica-view.ts";
+import { ANY_REDIS, canRead, type FormReaders } from "../../engine/rdb/file-writer.ts";
+import { hasCompleteFeed } from "../../engine/replay/level-rules.ts";
 import { NODE_ACTOR_ID } from "../../engine/state-machine/batch.ts";
 import type { FeedListener } from "../../engine/state-machine/feed/change-feed.ts";
 import {
@@ -19,7 +22,14 @@ import {
 } from "../../engine/state-machine/internal-writes.ts";
 import { LogLimiter } from "../../platform/logging/log-limiter.ts";
 import { OmissionCounts } from "./snapshot-rdb.ts";
-import { drained, RdbSender, SyncRefused, type RdbDownloadPorts } from "./rdb-download.ts";
+import {
+  drained,
+  IncompleteCopy,
+  RdbSender,
+  SyncRefused,
+  targetOf,
+  type RdbDownloadPorts,
+} from "./rdb-download.ts";
 
 export const BACKLOG_BLOCK_BYTES = 256 * 1024;
 
@@ -77,6 +87,9 @@ const LINE_FEED = Buffer.from("\n");
 const LOG_INTERVAL_MS = 10_000;
 const NO_OFFSETS =
   "this node cannot ask Redis replicas for their offsets, so WAIT counts them only after a retry";
+/** A refused replica retries every second, and each check of its copy would take a snapshot. */
+const REFUSAL_KEPT_MS = 30_000;
+const NOT_UPGRADED = "this cluster can send every type only when all its members run release 0.5.0";
 const STREAM_ENDED = "the replication stream was interrupted, so the replica needs a new copy";
 
 export interface ReplicaSourcePorts extends RdbDownloadPorts {
@@ -102,6 +115,10 @@ export class ReplicaSource implements ReplicaSourceView, FeedListener {
   readonly #links = new Map<SyncRequest["client"], Link>();
   /** The kinds of skipped writes that were logged since the last replica came. */
   readonly #logged = new Set<string>();
+  /** For each kind of write that not every server can store, the offset after the latest one in the backlog. */
+  readonly #restrictions = new Map<string, { readers: FormReaders; offset: number }>();
+  /** The latest refusal of a full copy in this stream, and the kind of server that got it. */
+  #refusal: { error: IncompleteCopy; server: string | null; untilMs: number } | null = null;
   readonly #counts = { fullSyncs: 0, partialSyncs: 0, skipped: 0 };
   /** Each of these checks whether a WAIT can end. */
   readonly #waits = new Set<() => void>();
@@ -224,18 +241,30 @@ export class ReplicaSource implements ReplicaSourceView, FeedListener {
     this.#wake();
   }
 
-  skipped(nouns: string): void {
-    this.#counts.skipped++;
-    if (this.#links.size === 0 || this.#logged.has(nouns)) return;
-    this.#logged.add(nouns);
-    this.#ports.logger.warn(
-      { lacking: nouns },
-      `Redis replicas do not receive the writes to ${nouns}`,
-    );
+  restricted(nouns: string, readers: FormReaders): void {
+    if (!canRead(ANY_REDIS, readers)) this.#counts.skipped++;
+    // Writes of one kind, such as libraries, may differ in their readers.
+    const kind = `${nouns} ${readers.redis} ${readers.valkey}`;
+    this.#restrictions.set(kind, { readers, offset: this.#backlog.end });
+    for (const link of this.#links.values()) {
+      const { handshake } = link.request;
+      if (link.next === Infinity || canStore(handshake, readers)) continue;
+      // The link has not sent this entry yet, so its replica never reaches the node's offset.
+      if (!this.#allowsOmissions) this.#fail(link, new IncompleteCopy(nouns, handshake).message);
+      else if (!this.#logged.has(nouns)) {
+        this.#logged.add(nouns);
+        this.#ports.logger.warn(
+          { lacking: nouns },
+          `Redis replicas do not receive the writes to ${nouns}`,
+        );
+      }
+    }
   }
 
   interrupted(): void {
     this.#backlog.clear();
+    this.#restrictions.clear();
+    this.#refusal = null;
     for (const link of this.#links.values())
       if (link.next < Infinity) this.#fail(link, STREAM_ENDED);
     this.#wake();
@@ -247,6 +276,8 @@ export class ReplicaSource implements ReplicaSourceView, FeedListener {
     const { request } = link;
     const { client, handshake, position } = request;
     const backlog = this.#backlog;
+    if (handshake.isFerrite && !hasCompleteFeed(this.#ports.replica.machine.members.level))
+      throw new SyncRefused(NOT_UPGRADED);
     if (handshake.wantsStream) {
       // Once this write is applied, the node has everything that the replica may have got from another node.
       await this.#renew();
@@ -254,7 +285,7 @@ export class ReplicaSource implements ReplicaSourceView, FeedListener {
       if (backlog.id === null) throw new SyncRefused(STREAM_ENDED);
       this.#logged.clear();
     }
-    if (handshake.wantsStream && position !== null && backlog.has(position.id, position.offset)) {
+    if (handshake.wantsStream && position !== null && this.#canResume(handshake, position)) {
       this.#counts.partialSyncs++;
       link.next = link.acknowledged = position.offset;
       request.answer(null);
@@ -275,9 +306,25 @@ export class ReplicaSource implements ReplicaSourceView, FeedListener {
     client.close(false);
   }
 
+  #canResume(
+    handshake: ReplicaHandshake,
+    { id, offset }: NonNullable<SyncRequest["position"]>,
+  ): boolean {
+    if (!this.#backlog.has(id, offset)) return false;
+    const missed = [...this.#restrictions.values()].filter((each) => each.offset > offset);
+    return this.#allowsOmissions || missed.every(({ readers }) => canStore(handshake, readers));
+  }
+
+  get #allowsOmissions(): boolean {
+    return this.#ports.replica.machine.changes.feed?.allowsOmissions === true;
+  }
+
   async #copy(link: Link): Promise<void> {
     const { request } = link;
     const { client, handshake, position } = request;
+    const refusal = handshake.wantsStream && !handshake.isFerrite ? this.#refusal : null;
+    if (refusal?.server === handshake.valkeyVersion && performance.now() < refusal.untilMs)
+      throw refusal.error;
     if (handshake.wantsStream) link.next = this.#backlog.end;
     const omissions = new OmissionCounts();
     await this.#files.send({
@@ -331,6 +378,16 @@ export class ReplicaSource implements ReplicaSourceView, FeedListener {
 
   #giveUp({ request, state }: Link, error: unknown): void {
     const { client, handshake } = request;
+    const isNewRefusal = error instanceof IncompleteCopy && error !== this.#refusal?.error;
+    if (isNewRefusal && handshake.wantsStream && state !== "online") {
+      const untilMs = performance.now() + REFUSAL_KEPT_MS;
+      this.#refusal = { error, server: handshake.valkeyVersion, untilMs };
+      const fields = { client: client.address, reason: error.message };
+      this.#ports.logger.warn(
+        fields,
+        "a Redis replica was refused, because its copy would be incomplete",
+      );
+    }
     if (state === "wait_bgsave" && error instanceof SyncRefused) {
       // After any other error, Redis would forget its position and need a full copy.
       const text = handshake.wantsStream ? `NOMASTERLINK ${error.message}` : error.message;
@@ -385,4 +442,8 @@ export class ReplicaSource implements ReplicaSourceView, FeedListener {
   #wake(): void {
     if (this.#sleepers.length > 0) for (const resolve of this.#sleepers.splice(0)) resolve();
   }
+}
+
+function canStore(handshake: ReplicaHandshake, readers: FormReaders): boolean {
+  return handshake.isFerrite || canRead(targetOf(handshake), readers);
 }

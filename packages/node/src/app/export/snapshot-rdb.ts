@@ -2,6 +2,7 @@
 import {
   RdbFileWriter,
   canRead,
+  libraryReaders,
   VALKEY_9,
   OLDEST_SERVERS,
   type RdbTarget,
@@ -143,17 +144,12 @@ function librariesOf(
   { scripts, searchIndexes = [] }: StateHeader,
   { target, onOmitted }: Pick<RdbConversion, "target" | "onOmitted">,
 ): readonly Library[] {
+  // The importer copies the search indexes with commands.
+  if (target.isFerrite === true) return scripts?.libraries ?? [];
   for (let left = searchIndexes.length; left > 0; left--) onOmitted({ kind: "searchIndex" });
   return (scripts?.libraries ?? []).filter(({ code }) => {
-    const loads =
-      canRead(target, LIBRARY_READERS) && (target.server === "valkey" || !needsValkey(code));
+    const loads = canRead(target, libraryReaders(Buffer.from(code).toString("latin1")));
     if (!loads) onOmitted({ kind: "library" });
     return loads;
   });
-}
-
-/** Redis lacks Valkey's global `server`, and refuses a whole file if one of its libraries fails to load. */
-function needsValkey(code: Uint8Array): boolean {
-  const text = Buffer.from(code).toString("latin1");
-  return /\bserver\.register_function\b/u.test(text) && !/\blocal server\b/u.test(text);
 }

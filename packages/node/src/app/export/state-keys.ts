@@ -9,6 +9,7 @@ import {
   type ColdValues,
 } from "@ferrite/storage";
 import type { Exporter, StreamPart, ValueTypeSpec } from "../../engine/commands/value-type-spec.ts";
+import { dumpSketch } from "../../engine/commands/sketch/value-type.ts";
 import { VALUE_TYPES } from "../../engine/commands/value-types.ts";
 import {
   ANY_REDIS,
@@ -209,6 +210,7 @@ function* visibleEntries(keyspace: Keyspace, slots: ShardState): Generator<Entry
 }
 
 function hasForm(type: ValueTypeSpec, target: RdbTarget): boolean {
+  if (target.isFerrite === true) return true;
   if (target.lacksJson === true && type === VALUE_TYPES[ValueType.Json]) return false;
   return Object.values(type.rdb?.forms ?? {}).some((readers) => canRead(target, readers));
 }
@@ -275,8 +277,12 @@ class ValueEncoder {
       return key;
     }
     if (!hasForm(type, target)) return key;
-    const rdb = type.rdb!;
+    const { rdb } = type;
     const output = new ValueOutput();
+    if (rdb === null) {
+      dumpSketch(keyspace, ref, output);
+      return Object.assign(key, { encoded: output.bytes, since: target.version });
+    }
     const omittedParts: StreamPart[] = [];
     const finished = (): StateKey => {
       const encoded = output.bytes;
@@ -284,7 +290,8 @@ class ValueEncoder {
       if (!canRead(target, readers)) return key;
       return Object.assign(key, { encoded, since: readers[target.server]!, omittedParts });
     };
-    if (rdb.newExporter !== null) return this.#export(type, ref, output).then(finished);
+    if (rdb.newExporter !== null && target.isFerrite !== true)
+      return this.#export(type, ref, output).then(finished);
     const onOmitted = (part: StreamPart): void => void omittedParts.push(part);
     // Passing 0 as the current time includes expired fields, just as expired keys are included.
     rdb.dump(keyspace, ref, output, { nowMs: 0, target, idempotentIdsAtMs: timeMs, onOmitted });

@@ -22,6 +22,8 @@ export interface ReplicaHandshake {
   /** It accepts a file that ends with a mark. Otherwise the file's length must come first. */
   readsMark: boolean;
   wantsStream: boolean;
+  /** It is `ferrite import`, which can store every type. */
+  isFerrite: boolean;
   /** Only Valkey sends its version. */
   valkeyVersion: string | null;
   host: string | null;

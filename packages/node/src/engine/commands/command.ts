@@ -300,8 +300,11 @@ export interface WriteContext extends KeyContext {
   readonly userId: number;
   /** The receiving node was at `maxmemory` and had nothing to evict. Set only for scripts. */
   readonly lacksMemory: boolean;
-  /** The command comes from the replication stream of another server, which may use forms that clients cannot. */
-  readonly isImported?: boolean;
+  /**
+   * Set if the command comes from the replication stream of another server, which may use forms that clients cannot. It is the time of
+   * the entry, which `nowMs` may then precede.
+   */
+  readonly importedAtMs?: number | undefined;
   /** See `CommandTable.renames`. */
   readonly renames?: string;
   /** Null in a script that runs as a read, outside the log. */

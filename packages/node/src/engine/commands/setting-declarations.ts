@@ -3,7 +3,7 @@
  * this table. Its order is part of the state hash, so a new setting goes at the end.
  */
 import { defaultCollectionLimits, type CollectionLimits } from "@ferrite/storage/collection-limits";
-import { LEVEL_0_1, LEVEL_0_2, LEVEL_0_3, LEVEL_0_4 } from "../feature-level.ts";
+import { LEVEL_0_1, LEVEL_0_2, LEVEL_0_3, LEVEL_0_4, LEVEL_0_5 } from "../feature-level.ts";
 import {
   DEFAULT_CONSISTENCY_LEVELS,
   type DefaultConsistency,
@@ -45,6 +45,8 @@ export interface DeclaredSettings extends Readonly<CollectionLimits> {
   readonly busyReplyThresholdMs: number;
   readonly requestMemoryBytesMax: number;
   readonly replicatesJson: "no" | "yes";
+  readonly allowsIncompleteReplicas: "no" | "yes";
+  readonly isReadOnly: "no" | "yes";
 }
 
 export type SettingValues =
@@ -276,5 +278,24 @@ export const SETTING_DECLARATIONS: {
       "Whether Redis replicas receive JSON documents. Set it only if all of them have a JSON " +
       "module, because a server without one exits when its copy has a document. A change makes " +
       "them take a new copy.",
+  },
+  allowsIncompleteReplicas: {
+    name: "repl-allow-incomplete",
+    level: LEVEL_0_5,
+    values: { kind: "choice", words: ["no", "yes"] },
+    default: "no",
+    about:
+      "Whether a Redis replica may follow the cluster without the data that it cannot store, such " +
+      "as Bloom filters. With `no`, such a replica is refused or disconnected. A change makes all " +
+      "replicas take a new copy.",
+  },
+  isReadOnly: {
+    name: "read-only",
+    level: LEVEL_0_5,
+    values: { kind: "choice", words: ["no", "yes"] },
+    default: "no",
+    about:
+      "Whether write commands, and scripts that may write, fail with READONLY. Keys still expire. " +
+      "`ferrite import` sets it on the cluster that a cutover has replaced.",
   },
 };

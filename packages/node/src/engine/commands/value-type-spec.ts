@@ -27,7 +27,7 @@ export interface ValueTypeSpec {
   readonly sizeInScripts: (keyspace: KeyspaceApi, ref: EntryRef) => number;
   /** Adds the contents to the digest of DEBUG DIGEST. */
   readonly digest: (keyspace: KeyspaceApi, ref: EntryRef, digest: Digest, nowMs: number) => void;
-  /** Null: DUMP refuses the type, and `ferrite export` skips it. */
+  /** Null for the probabilistic types, which only Ferrite can restore (`dumpSketch`), so `ferrite export` skips them. */
   readonly rdb: RdbSpec | null;
   /** The singular and plural name that `ferrite export` uses for skipped keys of this type. */
   readonly nouns: readonly [one: string, several: string];

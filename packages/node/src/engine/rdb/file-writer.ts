@@ -13,9 +13,13 @@ export interface RdbTarget {
   readonly version: number;
   /** JSON is a module, which not every build of a server has. */
   readonly lacksJson?: boolean;
+  /** The reader is `ferrite import`, which takes every value as DUMP writes it. */
+  readonly isFerrite?: boolean;
 }
 
 export const ANY_REDIS: RdbTarget = { server: "redis", version: Infinity };
+
+export const FERRITE_IMPORT: RdbTarget = { server: "redis", version: 808, isFerrite: true };
 
 /** The oldest version of each server that reads a form. A server that is absent never does. */
 export type FormReaders = Readonly<Partial<Record<RdbTarget["server"], number>>>;
@@ -26,6 +30,13 @@ export const OLDEST_SERVERS: Required<FormReaders> = { redis: 500, valkey: 702 }
 export function canRead({ server, version }: RdbTarget, readers: FormReaders): boolean {
   const since = readers[server];
   return since !== undefined && since <= version;
+}
+
+/** Redis lacks Valkey's global `server`, and refuses a whole file if one of its libraries fails to load. */
+export function libraryReaders(code: string): FormReaders {
+  const needsValkey =
+    /\bserver\.register_function\b/u.test(code) && !/\blocal server\b/u.test(code);
+  return needsValkey ? { valkey: OLDEST_SERVERS.valkey } : { ...OLDEST_SERVERS, redis: 700 };
 }
 
 /** Valkey 9 reads its own forms only from a file with its own header. */

@@ -5,7 +5,7 @@ export { undoLzf } from "./lzf.ts";
 export { readStoredVector, hasReducedVectors } from "./module-values.ts";
 export { payloadContent, payloadFooter } from "./payload.ts";
 export { ANY_REDIS, OLDEST_SERVERS, Part, type RdbTarget } from "./file-writer.ts";
-export { cutStream } from "./stream-reader.ts";
+export { cutStream, entriesOfStream, idempotentIdsOf } from "./stream-reader.ts";
 export { contentsOf } from "./value-contents.ts";
 export { ValueOutput } from "./value-output.ts";
 export { listpack } from "./packed-rows.ts";

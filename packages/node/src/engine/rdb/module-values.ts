@@ -125,7 +125,7 @@ const FLOAT_PAIR = Buffer.alloc(8);
 
 function numberOf(input: ValueInput): number {
   const number = Number(marked(NUMBER_MARK, input).wideLength());
-  if (number > 0xffffffff) throw new RdbValueError("a number of a vector set is too large");
+  if (number > 0xffffffff) throw new RdbValueError("a number of a module value is too large");
   return number;
 }
 
@@ -166,14 +166,40 @@ function after(mark: number, input: ValueInput): ValueInput {
 }
 
 function marked(mark: number, input: ValueInput): ValueInput {
-  if (input.length() !== mark) throw new RdbValueError("a part of a vector set is of another kind");
+  if (input.length() !== mark)
+    throw new RdbValueError("a part of a module value is of another kind");
   return input;
+}
+
+/** The letters "FerriteSk". */
+export const SKETCH_MODULE = 0x15eaeb8ad7929000n;
+
+/**
+ * The probabilistic types, in a form that only Ferrite reads.
+ *
+ *   module ID and version | 2, Ferrite's number of the type | 5, the stored bytes | 0
+ */
+function readSketch(input: ValueInput, visitor: ValueVisitor, version: bigint): void {
+  if (version !== OWN_VERSION) throw new RdbValueError(UNKNOWN_MODULE);
+  const type = numberOf(input);
+  const bytes = marked(STRING_MARK, input).string();
+  marked(END_MARK, input);
+  visitor.sketch(type, bytes);
+}
+
+export function writeSketch(type: number, bytes: Uint8Array, output: ValueOutput): void {
+  output.byte(MODULE_VALUE);
+  output.length(SKETCH_MODULE | OWN_VERSION);
+  for (const number of [NUMBER_MARK, type, STRING_MARK]) output.length(number);
+  output.rawString(bytes);
+  output.length(END_MARK);
 }
 
 /** By the ID of the module type, without its version. */
 export const MODULE_READERS: ReadonlyMap<bigint | null, ReadModuleValue> = new Map([
   [VECTOR_SET_MODULE, readVectorSet],
   [JSON_MODULE, readJson],
+  [SKETCH_MODULE, readSketch],
 ]);
 
 export function readModuleValue(input: ValueInput, visitor: ValueVisitor): void {

@@ -59,7 +59,7 @@ export function cutStream(encoded: Buffer): CutStream | null {
     version,
   );
   const rest = Buffer.concat([emptyStream(encoded[0], facts.maxDeletedId), groupBytes]);
-  return { rest, entries: entriesOf(bytes), facts, groups };
+  return { rest, entries: entriesOfStream(encoded), facts, groups };
 }
 
 /** An empty stream, without its groups. */
@@ -75,8 +75,35 @@ function emptyStream(type: number, maxDeletedId: StreamId | null): Buffer {
   return output.bytes;
 }
 
-function* entriesOf(bytes: Buffer): Generator<StreamEntry> {
-  const input = new ValueInput(bytes, Infinity);
+export interface RememberedId {
+  /** A view of the input, unless it is compressed there. */
+  readonly id: Buffer;
+  readonly entryId: StreamId;
+}
+
+/** `encoded` is the type and value of a stream. A corrupt one has none, and is left for RESTORE to refuse. */
+export function idempotentIdsOf(encoded: Buffer): readonly RememberedId[] {
+  const version = STREAM_VERSIONS.get(encoded[0]) ?? 0;
+  if (version < WITH_PRODUCERS) return [];
+  const input = new ValueInput(encoded.subarray(1), Infinity);
+  const ids: RememberedId[] = [];
+  const idempotentId = (id: Buffer, entryId: StreamId): void => void ids.push({ id, entryId });
+  const others = { group: ignore, pending: ignore, consumer: ignore, consumerPending: ignore };
+  try {
+    let count = 0;
+    for (let left = input.count(); left > 0; left -= 1) count += readNode(input, { entry: ignore });
+    readFacts(input, version, count);
+    readGroups(input, { ...others, released: ignore, idempotentId }, version);
+  } catch (error) {
+    if (error instanceof RdbValueError) return [];
+    throw error;
+  }
+  return ids;
+}
+
+/** `encoded` is the type and value of a valid stream. */
+export function* entriesOfStream(encoded: Buffer): Generator<StreamEntry> {
+  const input = new ValueInput(encoded.subarray(1), Infinity);
   for (let left = input.count(); left > 0; left -= 1) {
     const entries: StreamEntry[] = [];
     readNode(input, {

@@ -37,6 +37,7 @@ export function contentsOf(encoded: Buffer): readonly string[] | null {
     vectorElement: ({ name, attribute, vector, norm, range }) =>
       add(`${norm} ${range}`, name, attribute, vector),
     json: (text) => add("json", text),
+    sketch: (type, bytes) => add(`sketch ${type}`, bytes),
   };
   try {
     readValue(encoded[0], new ValueInput(encoded.subarray(1), Infinity), contents);

@@ -90,4 +90,6 @@ export interface ValueVisitor {
   vectorElement(element: VectorElement): void;
   /** The text of a JSON document, not yet validated. */
   json(text: Buffer): void;
+  /** The `ValueType` and stored bytes of a probabilistic structure, not yet validated. */
+  sketch(type: number, bytes: Buffer): void;
 }

@@ -153,6 +153,15 @@ export const countsAllChannels: Rule = (level) => level >= LEVEL_0_5;
 /** One entry holds all cluster-wide pairs of a CONFIG SET, and `maxmemory` is one of them. Before, it was a setting of each node. */
 export const configuresAtOnce: Rule = (level) => level >= LEVEL_0_5;
 
+/** DUMP and RESTORE handle the probabilistic types. Before, both refused them. */
+export const dumpsSketches: ReplyRule = (level = FEATURE_LEVEL_MAX) => level >= LEVEL_0_5;
+
+/** The replication stream also has the writes that Redis cannot store, and no effect that a replica decides by its own clock. */
+export const hasCompleteFeed: Rule = (level) => level >= LEVEL_0_5;
+
+/** An imported stream keeps its idempotent IDs. Before, they expired at once. */
+export const importsIdempotentIds: Rule = (level) => level >= LEVEL_0_5;
+
 // Until release 0.3.0.
 
 /** A script is stopped after the steps of the former setting `lua-step-limit`. */

@@ -76,7 +76,7 @@ export class ApplyContext implements WriteContext {
   commandStart = 0;
   versionMark: number = NO_VERSION_MARK;
   lacksMemory = false;
-  isImported = false;
+  importedAtMs: number | undefined = undefined;
   renames = "";
   readonly audience: Audience = new Audience(this.argv);
   /** The client that waits for the reply. Undefined on all nodes but the client's own. */

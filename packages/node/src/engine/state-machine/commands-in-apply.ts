@@ -9,6 +9,7 @@ import type { ApplyContext } from "./apply-context.ts";
 import type { ApplyListener } from "./apply-listener.ts";
 import { RequestStopped } from "./atomic-requests.ts";
 import { rollsBack } from "../replay/level-rules.ts";
+import type { ClusterSettings } from "./cluster-settings.ts";
 import { ownMemoryError } from "./errors.ts";
 import { mayReadCold } from "./needed-values.ts";
 import type { Waiter } from "./waiting-clients.ts";
@@ -20,8 +21,11 @@ import { admitWrite, refuseSlot } from "./slot-check.ts";
 import { applyImport, type ImportsInApplyParts } from "./imports-in-apply.ts";
 import type { ShardState } from "../shards/shard-state.ts";
 
+const READ_ONLY = "READONLY the cluster accepts no writes, because its setting read-only is yes";
+
 export interface CommandsInApplyParts extends ImportsInApplyParts {
   readonly shards: ShardState;
+  readonly settings: Pick<ClusterSettings, "current">;
   readonly listener: ApplyListener;
   /** Whether `denyoom` commands are rejected when the keyspace is full. */
   readonly refusesWhenFull: boolean;
@@ -102,6 +106,7 @@ export class CommandsInApply {
       ? admitWrite(shards, command, argv, keyspace.database)
       : null;
     if (misplaced !== null) return refuseSlot(misplaced, reply, client, this.#parts.reader);
+    if (this.#parts.settings.current.isReadOnly === "yes") return reply.error(READ_ONLY);
     keyspace.makeRoom();
     // The client's node checks this too, but cannot account for writes in flight.
     if (isFull(keyspace) && command.flags.includes("denyoom") && this.#parts.refusesWhenFull) {

@@ -181,7 +181,7 @@ function applyAll(parts: ImportsInApplyParts, context: ApplyContext, runWrite: R
   const asker = { recordUserId: parts.reader.recordUserId, aclRevision: -1 };
   context.reply = errors;
   context.line = undefined;
-  context.isImported = true;
+  context.importedAtMs = nowMs;
   try {
     const isValid = forEachImported(request, argv, (at) => {
       errors.text = null;
@@ -196,7 +196,7 @@ function applyAll(parts: ImportsInApplyParts, context: ApplyContext, runWrite: R
     context.reply = reply;
     context.nowMs = nowMs;
     context.client = client;
-    context.isImported = false;
+    context.importedAtMs = undefined;
   }
 }
 

@@ -5,7 +5,7 @@ import { FEATURE_LEVEL_MIN, LEVEL_0_3 } from "../feature-level.ts";
 import type { Reply } from "../resp/reply.ts";
 import { BatchKind, NODE_ACTOR_ID, uuidText, uuidBytes } from "./batch.ts";
 import { unreadableEntry, checkLevel, ReplicaError } from "./errors.ts";
-import { ChangeFeed } from "./feed/change-feed.ts";
+import { ChangeFeed, type FeedRecord } from "./feed/change-feed.ts";
 import {
   FEED_GETACK,
   InternalWrite,
@@ -114,14 +114,26 @@ function changeShards(machine: ReplicatedState, word: string, index: number): Ou
   return outcome;
 }
 
-function checkFeedSetting({ changes, settings }: ReplicatedState): void {
-  if (changes.feed?.hasJson === (settings.current.replicatesJson !== "yes")) changes.endFeed();
+/** The settings that are fixed for one stream. The second is absent by default, as in the state of release 0.4.0. */
+function feedSettings({
+  settings,
+}: ReplicatedState): Pick<FeedRecord, "hasJson" | "allowsOmissions"> {
+  const { replicatesJson, allowsIncompleteReplicas } = settings.current;
+  const hasJson = replicatesJson === "yes";
+  return allowsIncompleteReplicas === "yes" ? { hasJson, allowsOmissions: true } : { hasJson };
+}
+
+function checkFeedSetting(machine: ReplicatedState): void {
+  const { feed } = machine.changes;
+  if (feed === null) return;
+  const { hasJson, allowsOmissions = false } = feedSettings(machine);
+  if (feed.hasJson !== hasJson || feed.allowsOmissions !== allowsOmissions)
+    machine.changes.endFeed();
 }
 
 function renewFeed(machine: ReplicatedState, id: string, isForWait: boolean): Outcome {
-  const { changes, keyspace, scripts, settings, timeMs } = machine;
-  const hasJson = settings.current.replicatesJson === "yes";
-  const first = { id, offset: 0, renewedAtMs: timeMs, hasJson };
+  const { changes, keyspace, scripts, timeMs } = machine;
+  const first = { id, offset: 0, renewedAtMs: timeMs, ...feedSettings(machine) };
   changes.feed ??= new ChangeFeed(first, keyspace, scripts.libraries);
   changes.feed.renew(timeMs, isForWait && asksForOffsets(machine.members.level));
   return null;

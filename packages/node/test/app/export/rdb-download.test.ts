@@ -33,6 +33,7 @@ function prepared(ports: Partial<RdbDownloadPorts> = {}, waitingBytes = 0) {
   const handshake = {
     readsMark: true,
     wantsStream: false,
+    isFerrite: false,
     valkeyVersion: null,
     host: null,
     port: 0,

@@ -6,6 +6,7 @@ import { Keyspace } from "@ferrite/storage";
 import { describe, expect, it } from "vitest";
 import { snapshotOf } from "../../../../storage/test/keyspace/snapshot-taking.ts";
 import type { CommandSpec } from "../../../src/engine/commands/command.ts";
+import { payloadFooter } from "../../../src/engine/rdb/payload.ts";
 import { KeyspaceClient } from "./keyspace-client.ts";
 
 const STRUCTURES: readonly (readonly [type: string, make: string, read: string])[] = [
@@ -15,6 +16,14 @@ const STRUCTURES: readonly (readonly [type: string, make: string, read: string])
   ["TopK-TYPE", "TOPK.RESERVE k 3", "TOPK.INFO k"],
   ["TDIS-TYPE", "TDIGEST.CREATE k", "TDIGEST.INFO k"],
 ];
+const ADDITIONS: Readonly<Record<string, (item: number) => string>> = {
+  "MBbloom--": (item) => `BF.ADD k ${item}`,
+  MBbloomCF: (item) => `CF.ADD k ${item}`,
+  "CMSk-TYPE": (item) => `CMS.INCRBY k ${item} 2`,
+  "TopK-TYPE": (item) => `TOPK.INCRBY k item${item} ${item + 1}`,
+  "TDIS-TYPE": (item) => `TDIGEST.ADD k ${item} 1 2 3 4 5`,
+};
+const FOOTER_BYTES = 10;
 /** The command groups that the wrong-type test skips, because they accept any type, take no key or are meant for these structures. */
 const FOR_ALL = new Set(["generic", "probabilistic", "server", "scripting", "ferrite"]);
 const OVERWRITING = /^(set|setex|psetex|mset|delex|.*store)$/;
@@ -41,10 +50,43 @@ describe.each(STRUCTURES)("A value of the type %s", (type, make, read) => {
     expect(client.ask("TTL k")).toBe(-1);
   });
 
-  it("is refused by DUMP", () => {
+  function dumped(): { client: KeyspaceClient; payload: Buffer } {
     const client = new KeyspaceClient();
     client.ask(make);
-    expect(client.ask("DUMP k")).toBe(`-ERR DUMP can not pack a value of the type ${type}`);
+    for (let item = 0; item < 150; item++) client.ask(ADDITIONS[type](item));
+    return { client, payload: Buffer.from(client.ask("DUMP k") as string, "latin1") };
+  }
+
+  it("is copied exactly by DUMP and RESTORE", () => {
+    const { client, payload } = dumped();
+    const facts = client.ask(read);
+    client.send(["RESTORE", "copy", "0", payload]);
+    expect(client.ask("RENAME copy k")).toBe("OK");
+    expect(client.ask(read)).toEqual(facts);
+    expect(client.ask("DUMP k")).toBe(payload.toString("latin1"));
+  });
+
+  it("is either refused by RESTORE or usable if a byte of its payload is changed", () => {
+    const { client, payload } = dumped();
+    let refusals = 0;
+    const length = payload.length - FOOTER_BYTES;
+    // The headers are at the start, and the heap of a top-k list is at the end.
+    const places = Array.from({ length }, (_, at) => at).filter(
+      (at) => at < 120 || at > length - 70,
+    );
+    for (const at of places) {
+      const changed = Buffer.from(payload.subarray(0, length));
+      changed[at] ^= 0x81;
+      client.ask("DEL k");
+      client.send(["RESTORE", "k", "0", Buffer.concat([changed, payloadFooter(changed)])]);
+      if (client.ask("EXISTS k") === 0) refusals++;
+      else
+        expect([client.ask(ADDITIONS[type](at)), client.ask(read)].join()).not.toMatch(
+          /NaN|internal/,
+        );
+    }
+    expect(refusals).toBeGreaterThan(15);
+    client.evaluator.keyspace.checkInvariants();
   });
 
   it("is included in snapshots and in the state hash", () => {

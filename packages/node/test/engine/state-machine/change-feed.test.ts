@@ -1,6 +1,7 @@
-import { expect, it } from "vitest";
+import { expect, it, vi } from "vitest";
 import { randomWrites } from "../../../../../test/compat/replication/random-writes.ts";
 import { BACKLOG_BLOCK_BYTES, FeedBacklog } from "../../../src/app/export/replica-source.ts";
+import { LEVEL_0_4 } from "../../../src/engine/feature-level.ts";
 import { encodeRequest } from "../../../src/engine/resp/multibulk.ts";
 import { BatchKind } from "../../../src/engine/state-machine/batch.ts";
 import {
@@ -22,16 +23,20 @@ function fed() {
   const listen = () => {
     node.machine.changes.feedListener = {
       appended: (_id, _offset, bytes) => {
-        for (const command of `\r\n${bytes.toString("latin1")}`.split(/\r\n\*\d+/).slice(1))
+        // The command within a PING becomes part of that line.
+        const text = bytes.toString("latin1").replaceAll(/(?<=PING)\r\n\$\d+\r\n\*\d+/g, "");
+        for (const command of `\r\n${text}`.split(/\r\n\*\d+/).slice(1))
           lines.push(
             command
-              .replace(/\r\n$/, "")
+              .replace(/(?:\r\n){1,2}$/, "")
               .split(/\r\n\$\d+\r\n/)
               .slice(1)
               .join(" "),
           );
       },
-      skipped: (nouns) => lines.push(`(skipped ${nouns})`),
+      restricted: (nouns, readers) => {
+        if (readers.redis === undefined) lines.push(`(skipped ${nouns})`);
+      },
       interrupted: () => lines.push("(interrupted)"),
     };
   };
@@ -89,21 +94,34 @@ it("the replication stream contains deletions for expired keys, evicted keys and
   expect(lines).toEqual(["UNLINK a", "HDEL h f", "UNLINK b"]);
 });
 
-it("the replication stream reports a Bloom filter as skipped, and deletes the key that such a value is renamed to", () => {
+it("the replication stream has the writes to a Bloom filter only within PING, reports them as skipped, and deletes the key that such a value is renamed to", () => {
   const { effectsOf } = fed();
   expect(effectsOf("BF.ADD filter x", "RENAME filter other")).toEqual([
+    "PING BF.ADD filter x",
+    "MULTI",
     "UNLINK other",
+    "PING RENAME filter other",
+    "EXEC",
     ...Array.from({ length: 2 }, () => "(skipped Bloom filters)"),
   ]);
 });
 
-it("the replication stream omits JSON commands by default, so that a replica without the JSON module can still apply the rest of a transaction", () => {
+it("the replication stream has JSON commands only within PING by default, so that a replica without the JSON module can still apply the rest of a transaction", () => {
   const { effectsOf } = fed();
   expect(effectsOf(transaction("SET a 1", "JSON.SET doc $ [1]"))).toEqual([
+    "MULTI",
     "SET a 1",
+    "PING JSON.SET doc $ [1]",
+    "EXEC",
     "(skipped JSON documents)",
   ]);
-  expect(effectsOf("RENAME doc a")).toEqual(["UNLINK a", "(skipped JSON documents)"]);
+  expect(effectsOf("RENAME doc a")).toEqual([
+    "MULTI",
+    "UNLINK a",
+    "PING RENAME doc a",
+    "EXEC",
+    "(skipped JSON documents)",
+  ]);
 });
 
 it("setting repl-json interrupts the replication stream, and the next stream contains JSON commands", () => {
@@ -111,6 +129,36 @@ it("setting repl-json interrupts the replication stream, and the next stream con
   const change = encodeInternalWrite(InternalWrite.ChangeSettings, ["repl-json", "yes"]);
   expect(effectsOf(change)).toEqual(["(interrupted)"]);
   expect(effectsOf(renew("second"), "JSON.SET doc $ [1]")).toEqual(["PING", "JSON.SET doc $ [1]"]);
+});
+
+it("the replication stream removes the deadline of a field with HSET, and adds an idempotent entry unconditionally", () => {
+  const { effectsOf } = fed();
+  effectsOf("HSET h f 1 g 2", "HPEXPIRE h 5 FIELDS 2 f g");
+  expect(effectsOf("HPERSIST h FIELDS 1 f", "HGETEX h PERSIST FIELDS 1 g")).toEqual([
+    "HSET h f 1",
+    "HSET h g 2",
+  ]);
+  expect(effectsOf("XADD s IDMP shop 17 * f v")).toEqual([
+    "MULTI",
+    "XADD s 1000-0 f v",
+    expect.stringMatching(/^EVAL .*XIDMPRECORD.* 1 s shop 17 1000-0$/),
+    "EXEC",
+  ]);
+});
+
+it("the replication stream has the effects of release 0.4.0 until the feature level is raised", () => {
+  const { node, effectsOf } = fed();
+  vi.spyOn(node.machine.members, "level", "get").mockReturnValue(LEVEL_0_4);
+  effectsOf("HSET h f 1", "HPEXPIRE h 5 FIELDS 1 f");
+  expect(
+    effectsOf("HPERSIST h FIELDS 1 f", "XADD s IDMP shop 17 * f v", "BF.ADD b x", "RENAME b c"),
+  ).toEqual([
+    "HPERSIST h FIELDS 1 f",
+    "XADD s IDMP shop 17 1000-0 f v",
+    "UNLINK c",
+    "(skipped Bloom filters)",
+    "(skipped Bloom filters)",
+  ]);
 });
 
 it("a renewal for WAIT asks the replicas for their offsets", () => {

@@ -126,7 +126,7 @@ describe("applying the Raft log pauses for an asynchronous disk read", () => {
       const parts: string[] = [];
       const appended = (_id: string, _at: number, bytes: Buffer): void =>
         void parts.push(String(bytes));
-      machine.changes.feedListener = { appended, skipped: () => {}, interrupted: () => {} };
+      machine.changes.feedListener = { appended, restricted: () => {}, interrupted: () => {} };
       return parts;
     });
     twins.apply(encodeInternalWrite(InternalWrite.RenewFeed, ["stream"]));

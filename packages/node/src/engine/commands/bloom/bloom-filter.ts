@@ -8,7 +8,7 @@ import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import { log } from "../../lua/numbers/elementary.ts";
 import type { WriteContext } from "../command.ts";
 import { addEffort } from "../effort.ts";
-import { makeSketch, SKETCH_BYTES_MAX, SketchValue } from "../sketch/sketch-value.ts";
+import { isCount, makeSketch, SKETCH_BYTES_MAX, SketchValue } from "../sketch/sketch-value.ts";
 import { MurmurHash64 } from "../algorithms/murmur-hash.ts";
 
 /** RedisBloom's seed. Items map to the same bits, so filters can be moved between the two. */
@@ -64,6 +64,8 @@ const PART_HEADER_BYTES = 32;
 
 /** Every lookup probes each part, so their number is limited. */
 export const PARTS_MAX = 1000;
+/** No error rate that a double can represent needs more hashes. */
+export const HASHES_MAX = 1100;
 const TIGHTENING = 0.5;
 /** RedisBloom's digits, which decide how many hashes an error rate of 1/4 needs. */
 // eslint-disable-next-line oxc/approx-constant -- see above
@@ -285,6 +287,23 @@ function planPart(capacity: number, errorRate: number): BloomPart {
   const bits = Math.max(1, Math.floor(capacity * perItem));
   const bytes = Math.ceil(bits / WORD_BITS) * WORD_BYTES;
   return { capacity, items: 0, errorRate, bytes, hashes: Math.ceil(LN_2 * perItem) };
+}
+
+/** Validates the bytes of a RESTORE payload. */
+export function isBloomFilter(view: DataView): boolean {
+  if (view.byteLength < HEADER_BYTES || view.getUint8(0) !== FORM) return false;
+  const count = view.getUint32(PART_COUNT_AT, true);
+  if (count < 1 || count > PARTS_MAX || !isCount(view.getFloat64(ITEMS_AT, true))) return false;
+  let at = HEADER_BYTES;
+  for (let left = count; left > 0; left--) {
+    if (at + PART_HEADER_BYTES > view.byteLength) return false;
+    const { capacity, items, errorRate, bytes, hashes } = readPart(view, at);
+    const hasSize = isCount(capacity) && capacity > 0 && isCount(items) && bytes > 0;
+    if (!(hasSize && errorRate > 0 && errorRate < 1 && hashes > 0 && hashes <= HASHES_MAX))
+      return false;
+    at += PART_HEADER_BYTES + bytes;
+  }
+  return at === view.byteLength;
 }
 
 function readPart(view: DataView, at: number): BloomPart {

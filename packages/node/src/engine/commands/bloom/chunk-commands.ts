@@ -6,7 +6,7 @@ import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { loadChunkCost } from "../sketch/costs.ts";
 import { GROWN_KEY } from "../sketch/key-specs.ts";
-import { BloomFilter, bitsPerItem, PARTS_MAX, type BloomPart } from "./bloom-filter.ts";
+import { BloomFilter, bitsPerItem, HASHES_MAX, PARTS_MAX, type BloomPart } from "./bloom-filter.ts";
 import { bloomCost } from "./costs.ts";
 import { NOT_FOUND, requireFilter } from "./found-filter.ts";
 import { integerAt } from "../arguments/integer.ts";
@@ -21,8 +21,6 @@ const PART_BYTES = 53;
 /** RedisBloom's flags for 64-bit hashes and for bit counts that are not rounded to a power of two. */
 const OPTIONS = 5;
 const IS_FIXED = 8;
-/** No error rate that a double can represent needs more hashes. */
-const HASHES_MAX = 1100;
 
 function dumpHead(filter: BloomFilter): Uint8Array {
   const { parts } = filter;

@@ -27,6 +27,13 @@ export interface WeightedSketch {
   readonly weight: number | bigint;
 }
 
+/** Validates the bytes of a RESTORE payload. */
+export function isCountMinSketch(view: DataView): boolean {
+  if (view.byteLength <= HEADER_BYTES || view.getUint8(0) !== FORM) return false;
+  const cells = view.getUint32(WIDTH_AT, true) * view.getUint32(DEPTH_AT, true);
+  return view.byteLength === HEADER_BYTES + cells * CELL_BYTES;
+}
+
 export class CountMinSketch {
   readonly value: SketchValue;
   readonly width: number;

@@ -7,7 +7,7 @@ import { KeyEvent } from "../key-event.ts";
 import { findOfType, OTHER_TYPE } from "../lookup.ts";
 import { loadChunkCost } from "../sketch/costs.ts";
 import { GROWN_KEY } from "../sketch/key-specs.ts";
-import { CuckooFilter, PARTS_MAX, roundUp } from "./cuckoo-filter.ts";
+import { CuckooFilter, isValidLayout } from "./cuckoo-filter.ts";
 import { NOT_FOUND, requireFilter } from "./found-filter.ts";
 import { integerAt } from "../arguments/integer.ts";
 
@@ -17,7 +17,6 @@ import { integerAt } from "../arguments/integer.ts";
  *   | items u64 | buckets u64 | deleted u64 | parts u64 | bucket size u16 | iterations u16 | expansion u16 |
  */
 const HEAD_BYTES = 38;
-const BUCKET_SIZE_MAX = 255;
 
 function dumpHead({ items, deleted, partCount, settings }: CuckooFilter): Uint8Array {
   const bytes = new Uint8Array(HEAD_BYTES);
@@ -40,17 +39,11 @@ function loadHead(context: WriteContext, bytes: Uint8Array): boolean {
   const bucketSize = view.getUint16(32, true);
   const iterations = view.getUint16(34, true);
   const expansion = view.getUint16(36, true);
-  const isSound =
-    buckets > 0 &&
-    buckets === roundUp(buckets) &&
-    expansion === roundUp(expansion) &&
-    parts > 0 &&
-    parts <= (expansion === 0 ? 1 : PARTS_MAX) &&
-    bucketSize > 0 &&
-    bucketSize <= BUCKET_SIZE_MAX &&
-    iterations > 0;
   const settings = { buckets, bucketSize, iterations, expansion };
-  return isSound && CuckooFilter.make(context, settings, { parts, items, deleted }) !== null;
+  return (
+    isValidLayout(settings, parts) &&
+    CuckooFilter.make(context, settings, { parts, items, deleted }) !== null
+  );
 }
 
 export const cfScandump: ReadCommand = read("cf.scandump", "probabilistic", {

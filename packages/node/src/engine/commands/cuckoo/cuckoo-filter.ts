@@ -13,7 +13,7 @@ import { ValueType, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import type { WriteContext } from "../command.ts";
 import { addEffort } from "../effort.ts";
 import { MurmurHash64 } from "../algorithms/murmur-hash.ts";
-import { makeSketch, SKETCH_BYTES_MAX, SketchValue } from "../sketch/sketch-value.ts";
+import { isCount, makeSketch, SKETCH_BYTES_MAX, SketchValue } from "../sketch/sketch-value.ts";
 
 const FORM = 1;
 const BUCKET_SIZE_AT = 2;
@@ -27,6 +27,7 @@ const HEADER_BYTES = 32;
 
 /** Every lookup probes each part. The limit matches RedisBloom's `cf-max-expansions`. */
 export const PARTS_MAX = 32;
+const BUCKET_SIZE_MAX = 255;
 const EMPTY = 0;
 const FINGERPRINTS = 255;
 /** Maps each of a fingerprint's two buckets to the other. */
@@ -70,6 +71,44 @@ function slotBytes({ buckets, bucketSize, expansion }: CuckooSettings, parts: nu
   return bytes;
 }
 
+function settingsIn(view: DataView): CuckooSettings {
+  return {
+    bucketSize: view.getUint16(BUCKET_SIZE_AT, true),
+    iterations: view.getUint16(ITERATIONS_AT, true),
+    expansion: view.getUint16(EXPANSION_AT, true),
+    buckets: view.getUint32(BUCKETS_AT, true),
+  };
+}
+
+/** Whether a filter can have these settings and this number of parts. */
+export function isValidLayout(settings: CuckooSettings, parts: number): boolean {
+  const { buckets, bucketSize, iterations, expansion } = settings;
+  return (
+    buckets > 0 &&
+    buckets === roundUp(buckets) &&
+    expansion === roundUp(expansion) &&
+    parts > 0 &&
+    parts <= (expansion === 0 ? 1 : PARTS_MAX) &&
+    bucketSize > 0 &&
+    bucketSize <= BUCKET_SIZE_MAX &&
+    iterations > 0
+  );
+}
+
+/** Validates the bytes of a RESTORE payload. */
+export function isCuckooFilter(view: DataView): boolean {
+  if (view.byteLength < HEADER_BYTES || view.getUint8(0) !== FORM) return false;
+  const settings = settingsIn(view);
+  const parts = view.getUint32(PART_COUNT_AT, true);
+  return (
+    isValidLayout(settings, parts) &&
+    view.byteLength === HEADER_BYTES + slotBytes(settings, parts) &&
+    // CF.LOADCHUNK accepts any count of items, so deletions can make it negative.
+    Number.isInteger(view.getFloat64(ITEMS_AT, true)) &&
+    isCount(view.getFloat64(DELETED_AT, true))
+  );
+}
+
 export class CuckooFilter {
   readonly value: SketchValue;
   readonly settings: CuckooSettings;
@@ -81,12 +120,7 @@ export class CuckooFilter {
   constructor(value: SketchValue) {
     this.value = value;
     const { view } = value;
-    this.settings = {
-      bucketSize: view.getUint16(BUCKET_SIZE_AT, true),
-      iterations: view.getUint16(ITERATIONS_AT, true),
-      expansion: view.getUint16(EXPANSION_AT, true),
-      buckets: view.getUint32(BUCKETS_AT, true),
-    };
+    this.settings = settingsIn(view);
     for (let left = view.getUint32(PART_COUNT_AT, true); left > 0; left--) this.#addPart();
   }
 

@@ -1,11 +1,12 @@
 import { ValueType, type EntryRef } from "@ferrite/storage";
-import { hasRedis88Payloads } from "../../replay/level-rules.ts";
+import { dumpsSketches, hasRedis88Payloads } from "../../replay/level-rules.ts";
 import { payloadFooter } from "../../rdb/payload.ts";
 import { ANY_REDIS } from "../../rdb/file-writer.ts";
 import { ValueOutput } from "../../rdb/value-output.ts";
 import { read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { findKeyToRead } from "../lookup.ts";
+import { dumpSketch } from "../sketch/value-type.ts";
 import { VALUE_TYPES } from "../value-types.ts";
 import { READ_NS } from "../costs.ts";
 import type { Estimate } from "../views/budget-view.ts";
@@ -26,7 +27,8 @@ export const dump: ReadCommand = read("dump", "generic", {
     const ref = findKeyToRead(context, 1);
     if (ref === 0 || hasNoFieldLeft(context, ref)) return reply.nullBulk();
     const { name, rdb } = VALUE_TYPES[keyspace.type(ref)];
-    if (rdb === null) return reply.error(`ERR DUMP can not pack a value of the type ${name}`);
+    if (rdb === null && !dumpsSketches(context.featureLevel))
+      return reply.error(`ERR DUMP can not pack a value of the type ${name}`);
     const output = new ValueOutput();
     const idempotentIdsAtMs = hasRedis88Payloads(context.featureLevel) ? nowMs : null;
     if (idempotentIdsAtMs !== null && keyspace.type(ref) === ValueType.Stream) {
@@ -34,7 +36,8 @@ export const dump: ReadCommand = read("dump", "generic", {
       const { ids } = keyspace.streams.idempotentIds.tracked(nowMs);
       context.budget?.require(ids * DUMPED_ID_NS, ids * DUMPED_ID_BYTES);
     }
-    rdb.dump(keyspace, ref, output, { nowMs, target: ANY_REDIS, idempotentIdsAtMs });
+    if (rdb === null) dumpSketch(keyspace, ref, output);
+    else rdb.dump(keyspace, ref, output, { nowMs, target: ANY_REDIS, idempotentIdsAtMs });
     output.raw(payloadFooter(output.bytes));
     reply.bulk(output.bytes);
   },

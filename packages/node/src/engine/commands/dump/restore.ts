@@ -92,7 +92,7 @@ function restoredBytes(argv: Argv): number {
 
 /** Returns false if the value is corrupt or empty. */
 function build(context: WriteContext, key: ByteRange, content: Buffer): boolean {
-  if (!isReadableAt(context.featureLevel, content[0])) return false;
+  if (!isReadableAt(context.featureLevel, content)) return false;
   const value = new BuiltValue(context, key);
   const input = new ValueInput(content.subarray(1), STRING_BYTES_MAX, unpackingCharge(context));
   try {

@@ -96,7 +96,7 @@ const COUNTER_MAX = 2 ** 47;
 export class RestoredStream {
   readonly #streams: Streams;
   readonly #id: StreamId = new StreamId();
-  readonly #nowMs: number;
+  readonly #realTimeMs: number;
   readonly #producerNames = new Set<string>();
   #producer: Buffer = Buffer.alloc(0);
   /** The time of the producer's last ID. */
@@ -104,9 +104,10 @@ export class RestoredStream {
   #group: ByteRange | null = null;
   #pending: RestoredPending = new RestoredPending();
 
-  constructor(streams: Streams, key: ByteRange, nowMs: number) {
+  /** The two times differ in an import, which runs at a time when nothing has expired. */
+  constructor(streams: Streams, key: ByteRange, nowMs: number, realTimeMs: number) {
     this.#streams = streams;
-    this.#nowMs = nowMs;
+    this.#realTimeMs = realTimeMs;
     streams.make(key, nowMs);
   }
 
@@ -191,7 +192,7 @@ export class RestoredStream {
   idempotentId(id: Buffer, entryId: Buffer): void {
     // XADD refuses longer IDs, so they can never be repeated here.
     if (Math.max(id.length, this.#producer.length) > IDEMPOTENT_ID_BYTES_MAX) return;
-    const addedAtMs = Math.min(Number(entryId.readBigUInt64BE(0)), this.#nowMs);
+    const addedAtMs = Math.min(Number(entryId.readBigUInt64BE(0)), this.#realTimeMs);
     this.#rememberedAtMs = Math.max(this.#rememberedAtMs, addedAtMs);
     this.#streams.idempotentIds.remember(
       this.#producer,

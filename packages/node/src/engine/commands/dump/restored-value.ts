@@ -1,5 +1,11 @@
 /** Stores the value of a RESTORE payload under a key while the payload is being decoded. */
-import type { ByteRange, EntryRef, KeyspaceApi } from "@ferrite/storage";
+import {
+  ValueType,
+  type ByteRange,
+  type EntryRef,
+  type KeyspaceApi,
+  type SketchType,
+} from "@ferrite/storage";
 import type { EntryFields } from "../../rdb/packed-rows.ts";
 import { RdbValueError } from "../../rdb/value-input.ts";
 import type {
@@ -11,8 +17,14 @@ import type {
   VectorElement,
   VectorSetFacts,
 } from "../../rdb/value-visitor.ts";
-import { hasRedis88Payloads } from "../../replay/level-rules.ts";
+import { hasRedis88Payloads, importsIdempotentIds } from "../../replay/level-rules.ts";
 import type { WriteContext } from "../command.ts";
+import { isBloomFilter } from "../bloom/bloom-filter.ts";
+import { isCountMinSketch } from "../count-min/count-min-sketch.ts";
+import { isCuckooFilter } from "../cuckoo/cuckoo-filter.ts";
+import { SKETCH_BYTES_MAX, SketchValue } from "../sketch/sketch-value.ts";
+import { isDigest } from "../t-digest/digest.ts";
+import { isTopK } from "../top-k/top-k.ts";
 import { restoreJson } from "../json/value-type.ts";
 import { IDEMPOTENT_ID_BYTES, IDEMPOTENT_ID_NS } from "../stream/costs.ts";
 import { IDEMPOTENT_ID_BYTES_MAX } from "../stream/trim-options.ts";
@@ -32,12 +44,22 @@ const RECORD_BYTES = 256;
 /** List elements and stream entries are charged in steps of this size, because a charge costs as much as a small element. */
 const CHARGE_STEP_BYTES = 4096;
 
+const SKETCH_CHECKS: ReadonlyMap<number, (view: DataView) => boolean> = new Map([
+  [ValueType.Bloom, isBloomFilter],
+  [ValueType.Cuckoo, isCuckooFilter],
+  [ValueType.CountMin, isCountMinSketch],
+  [ValueType.TopK, isTopK],
+  [ValueType.TDigest, isDigest],
+]);
+
 export class RestoredValue implements ValueVisitor {
   protected readonly keyspace: KeyspaceApi;
   protected readonly key: ByteRange;
   protected readonly nowMs: number;
   protected readonly budget: BudgetView | undefined;
   readonly #featureLevel: number;
+  /** The time from which the age of idempotent IDs counts. */
+  readonly #realTimeMs: number;
   #ref: EntryRef = 0;
   #stream: RestoredStream | null = null;
   #vectorSet: RestoredVectorSet | null = null;
@@ -55,7 +77,8 @@ export class RestoredValue implements ValueVisitor {
       nowMs,
       featureLevel,
       budget,
-    }: Pick<WriteContext, "keyspace" | "nowMs" | "featureLevel" | "budget">,
+      importedAtMs,
+    }: Pick<WriteContext, "keyspace" | "nowMs" | "featureLevel" | "budget" | "importedAtMs">,
     key: ByteRange,
   ) {
     this.keyspace = keyspace;
@@ -63,6 +86,7 @@ export class RestoredValue implements ValueVisitor {
     this.budget = budget;
     this.nowMs = nowMs;
     this.#featureLevel = featureLevel;
+    this.#realTimeMs = importsIdempotentIds(featureLevel) ? (importedAtMs ?? nowMs) : nowMs;
   }
 
   /** Completes the value. Returns false if it is empty, because Redis has no empty collections. */
@@ -131,7 +155,12 @@ export class RestoredValue implements ValueVisitor {
   }
 
   stream(): void {
-    this.#stream = new RestoredStream(this.keyspace.streams, this.key, this.nowMs);
+    this.#stream = new RestoredStream(
+      this.keyspace.streams,
+      this.key,
+      this.nowMs,
+      this.#realTimeMs,
+    );
     this.#finish = () => this.#stream?.end();
     // A stream may be empty.
     this.#parts = 1;
@@ -211,6 +240,18 @@ export class RestoredValue implements ValueVisitor {
   json(text: Buffer): void {
     const { keyspace, nowMs, budget } = this;
     restoreJson({ keyspace, nowMs, budget, featureLevel: this.#featureLevel }, this.key, text);
+    this.#parts = 1;
+  }
+
+  sketch(type: number, bytes: Buffer): void {
+    const { keyspace } = this;
+    const { length } = bytes;
+    this.budget?.require(length * READ_NS, 2 * length);
+    const view = new DataView(bytes.buffer, bytes.byteOffset, length);
+    if (length > SKETCH_BYTES_MAX || SKETCH_CHECKS.get(type)?.(view) !== true)
+      throw new RdbValueError("a probabilistic structure is corrupt");
+    const ref = keyspace.sketches.make(this.key, type as SketchType, length, this.nowMs);
+    new SketchValue(keyspace, ref).bytes.set(bytes);
     this.#parts = 1;
   }
 

@@ -68,3 +68,8 @@ export function makeSketch(
   const key = { buffer: argv.buffer, start: argv.starts[1], end: argv.ends[1] };
   return new SketchValue(keyspace, keyspace.sketches.make(key, type, length, nowMs));
 }
+
+/** Whether a stored count is a whole number that is not negative. */
+export function isCount(number: number): boolean {
+  return Number.isInteger(number) && number >= 0;
+}

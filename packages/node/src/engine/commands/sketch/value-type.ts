@@ -1,3 +1,6 @@
+import type { EntryRef, KeyspaceApi } from "@ferrite/storage";
+import { writeSketch } from "../../rdb/module-values.ts";
+import type { ValueOutput } from "../../rdb/value-output.ts";
 import { PLAIN_BYTES, REDIS_MODULE_TYPE, type ValueTypeSpec } from "../value-type-spec.ts";
 
 /** The declaration of a probabilistic structure. Its bytes are Ferrite's own, so Redis could not read them. */
@@ -10,4 +13,11 @@ export function sketchType(name: string, nouns: ValueTypeSpec["nouns"]): ValueTy
     rdb: null,
     nouns,
   };
+}
+
+/** Writes the type byte and the value of a probabilistic structure, for another Ferrite. */
+export function dumpSketch(keyspace: KeyspaceApi, ref: EntryRef, output: ValueOutput): void {
+  const start = keyspace.valueStart(ref);
+  const bytes = keyspace.valueBuffer(ref).subarray(start, start + keyspace.valueLength(ref));
+  writeSketch(keyspace.type(ref), bytes, output);
 }

@@ -58,7 +58,8 @@ function runXclaim(context: WriteContext): void {
   const { head, group } = keyspace.streams;
   if (options.lastId.compare(group.record.lastId) > 0) {
     // Redis 7.0 replicates each entry of an XREADGROUP in this way, and does not send the count of entries read.
-    if (context.isImported) countRead(head, group.record, options.lastId, context.featureLevel);
+    if (context.importedAtMs !== undefined)
+      countRead(head, group.record, options.lastId, context.featureLevel);
     else group.record.lastId.copyOf(options.lastId);
     noteProgress(context, 1, 2);
   }

@@ -29,7 +29,7 @@ export const IDEMPOTENT_ID_BYTES_MAX = 1024;
 const LETTERS_MIN = 0x41;
 
 type Request = Pick<KeyContext, "argv" | "keyspace" | "featureLevel"> &
-  Pick<WriteContext, "isImported">;
+  Pick<WriteContext, "importedAtMs">;
 
 const newId = new StreamId();
 const minId = new StreamId();
@@ -86,7 +86,7 @@ export class TrimOptions {
     const given = readNewId(argv.buffer, argv.starts[index], argv.ends[index], this.id);
     this.given = given ?? "nothing";
     if (given === null) return INVALID_ID;
-    return this.producer === 0 || this.#context.isImported === true
+    return this.producer === 0 || this.#context.importedAtMs !== undefined
       ? null
       : "ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs";
   }
@@ -195,7 +195,7 @@ export class TrimOptions {
     if (!hasStrategy && this.#limit !== null && this.#limit > 0) return WITHOUT_STRATEGY;
     if (!hasStrategy && !this.#isAdding) return NO_STRATEGY;
     // Redis replicates an approximate trim as an exact one, and leaves its LIMIT in the command.
-    if (this.#context.isImported === true && !this.#isApproximate) this.#limit = null;
+    if (this.#context.importedAtMs !== undefined && !this.#isApproximate) this.#limit = null;
     return this.#limit !== null && !this.#isApproximate ? WITHOUT_TILDE : null;
   }
 

@@ -102,7 +102,7 @@ const SEEDS = [0x243f6a88, 0x13198a2e];
 const hash = new MurmurHash64();
 
 /** The deduplication key of an XADD with IDMP or IDMPAUTO. */
-function idempotentIdOf(
+export function idempotentIdOf(
   argv: Argv,
   { producer, idempotentId, index }: TrimOptions,
 ): { readonly producer: Buffer; readonly id: Buffer } {
@@ -111,7 +111,7 @@ function idempotentIdOf(
 }
 
 /** 128 bits. The hashes of the pairs are added up because, as in Redis, the order of the fields does not matter. It is stored, so it must not change. */
-function contentHash({ buffer, starts, ends, count }: Argv, first: number): Buffer {
+export function contentHash({ buffer, starts, ends, count }: Argv, first: number): Buffer {
   const sums = Buffer.allocUnsafe(8 * SEEDS.length);
   SEEDS.forEach((seed, half) => {
     let low = 0;

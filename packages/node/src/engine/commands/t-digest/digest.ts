@@ -8,7 +8,7 @@
  */
 import type { EntryRef } from "@ferrite/storage";
 import type { KeyContext } from "../command.ts";
-import { SKETCH_BYTES_MAX, SketchValue } from "../sketch/sketch-value.ts";
+import { isCount, SKETCH_BYTES_MAX, SketchValue } from "../sketch/sketch-value.ts";
 import { mergeWithin, type Centroids } from "./centroids.ts";
 
 const FORM = 1;
@@ -35,6 +35,32 @@ type DigestBytes = Pick<SketchValue, "view" | "open">;
 
 function capacityFor(compression: number): number {
   return 6 * compression + 10;
+}
+
+/** Validates the bytes of a RESTORE payload. */
+export function isDigest(view: DataView): boolean {
+  if (view.byteLength < HEADER_BYTES || view.getUint8(0) !== FORM) return false;
+  const digest = new Digest({ view, open: () => undefined });
+  const { compression, capacity, joined, others, min, max } = digest;
+  const nodes = joined + others;
+  if (!isCount(compression) || compression === 0 || !isCount(digest.compressions)) return false;
+  if (view.byteLength !== HEADER_BYTES + capacity * NODE_BYTES || nodes > capacity) return false;
+  // A mean may have overflowed at an earlier feature level, which `centroids` repairs.
+  const isLarge = Math.max(-min, max) > PLAIN_VALUE_MAX;
+  const totals = [0, 0];
+  for (let node = 0; node < nodes; node++) {
+    const at = HEADER_BYTES + node * NODE_BYTES;
+    const weight = view.getFloat64(at + 8, true);
+    if (!isCount(weight) || weight === 0) return false;
+    if (!isLarge && !Number.isFinite(view.getFloat64(at, true))) return false;
+    totals[node < joined ? 0 : 1] += weight;
+  }
+  return (
+    (nodes === 0 ? min === Infinity && max === -Infinity : min <= max) &&
+    totals[0] === digest.mergedWeight &&
+    totals[1] === digest.unmergedWeight &&
+    digest.weight <= WEIGHT_MAX
+  );
 }
 
 export class Digest {

@@ -74,6 +74,34 @@ interface CountedItem {
   readonly count: number;
 }
 
+/** Validates the bytes of a RESTORE payload. */
+export function isTopK(view: DataView): boolean {
+  const { byteLength } = view;
+  if (byteLength < HEADER_BYTES || view.getUint8(0) !== FORM) return false;
+  const k = view.getUint32(K_AT, true);
+  const counters = view.getUint32(WIDTH_AT, true) * view.getUint32(DEPTH_AT, true);
+  const decay = view.getFloat64(DECAY_AT, true);
+  const heapAt = HEADER_BYTES + counters * COUNTER_BYTES;
+  const itemsAt = heapAt + k * SLOT_BYTES;
+  if (!(k > 0 && counters > 0 && decay > 0 && decay <= 1 && itemsAt <= byteLength)) return false;
+  // Every byte after the heap must belong to exactly one item.
+  const isTaken = new Uint8Array(byteLength - itemsAt);
+  let takenBytes = 0;
+  for (let at = heapAt; at < itemsAt; at += SLOT_BYTES) {
+    const start = view.getUint32(at + ITEM_AT, true) - itemsAt;
+    const length = view.getUint32(at + LENGTH_AT, true) - 1;
+    if (length < 0) {
+      if (view.getUint32(at + COUNT_AT, true) > 0) return false;
+      continue;
+    }
+    if (start < 0 || start + length > isTaken.length) return false;
+    takenBytes += length;
+    if (takenBytes > isTaken.length) return false;
+    isTaken.fill(1, start, start + length);
+  }
+  return !isTaken.includes(0);
+}
+
 export class TopK {
   readonly value: SketchValue;
   readonly settings: TopKSettings;

@@ -3,9 +3,10 @@ import type { Keyspace } from "@ferrite/storage";
 import type { WriteCommand, WriteContext } from "../../commands/command.ts";
 import type { EffectsView, EffectWord } from "../../commands/views/feed-view.ts";
 import type { LibrariesView } from "../../commands/views/scripts-view.ts";
+import { libraryReaders, type FormReaders } from "../../rdb/file-writer.ts";
 import { RespReply } from "../../resp/encoder.ts";
 import { encodeRequest } from "../../resp/multibulk.ts";
-import { addEffects, type Effects, type KeyChange } from "./effects.ts";
+import { addEffects, addIndexChange, type Effects, type KeyChange } from "./effects.ts";
 
 /** The stream ends when no node has had a replica for this long, in log time. */
 export const FEED_IDLE_MS = 3_600_000;
@@ -27,14 +28,16 @@ export interface FeedRecord {
   readonly renewedAtMs: number;
   /** The setting `repl-json`, which is fixed for one stream. */
   readonly hasJson: boolean;
+  /** Likewise `repl-allow-incomplete`. */
+  readonly allowsOmissions?: true;
 }
 
 /** The local receiver of the stream. It never influences apply. */
 export interface FeedListener {
   /** An entry has added `bytes` at `offset` of the stream `id`. They are valid only during the call. */
   appended(id: string, offset: number, bytes: Buffer): void;
-  /** A write was left out because Redis has no form for it. `nouns` names the kind in the plural. */
-  skipped(nouns: string): void;
+  /** The entry has a write that only `readers` can store, besides Ferrite. `nouns` names its kind in the plural. */
+  restricted(nouns: string, readers: FormReaders): void;
   /** The stream has ended, or this node has skipped a part of it by installing a snapshot. */
   interrupted(): void;
 }
@@ -42,6 +45,7 @@ export interface FeedListener {
 export class ChangeFeed implements EffectsView, Effects {
   readonly id: string;
   readonly hasJson: boolean;
+  readonly allowsOmissions: boolean;
   offset: number;
   renewedAtMs: number;
   readonly #keyspace: Keyspace;
@@ -54,7 +58,7 @@ export class ChangeFeed implements EffectsView, Effects {
   #requestCommands = 0;
   #heldBytes = 0;
   #database = 0;
-  #skipped: string[] = [];
+  #restrictions: [nouns: string, readers: FormReaders][] = [];
   /** What the running command has reported. */
   #changes: KeyChange[] = [];
   #addsRequest = false;
@@ -67,6 +71,7 @@ export class ChangeFeed implements EffectsView, Effects {
     if (!isValid || !Number.isFinite(record.renewedAtMs)) throw new RangeError("it is malformed");
     this.id = record.id;
     this.hasJson = record.hasJson;
+    this.allowsOmissions = record.allowsOmissions === true;
     this.offset = record.offset;
     this.renewedAtMs = record.renewedAtMs;
     this.#keyspace = keyspace;
@@ -76,7 +81,8 @@ export class ChangeFeed implements EffectsView, Effects {
 
   record(): FeedRecord {
     const { id, offset, renewedAtMs, hasJson } = this;
-    return { id, offset, renewedAtMs, hasJson };
+    const record = { id, offset, renewedAtMs, hasJson };
+    return this.allowsOmissions ? { ...record, allowsOmissions: true } : record;
   }
 
   /** A node has a replica. Either command tells all replicas that their source is alive. */
@@ -110,7 +116,7 @@ export class ChangeFeed implements EffectsView, Effects {
     const addsRequest = this.#addsRequest;
     this.#forgetCommand();
     if (addsRequest || changes.length > 0) addEffects(this, command, context, changes);
-    if (command.name === "ft.create") this.skip("search indexes");
+    if (command.group === "search") addIndexChange(this, command, context);
     if (command.name.startsWith("function|")) this.followLibraries();
   }
 
@@ -123,7 +129,9 @@ export class ChangeFeed implements EffectsView, Effects {
       if (this.#codes.get(name) !== code) this.add(["FUNCTION", "DELETE", name]);
     }
     for (const [name, code] of this.#codes) {
-      if (before.get(name) !== code) this.add(["FUNCTION", "LOAD", Buffer.from(code, "latin1")]);
+      if (before.get(name) === code) continue;
+      this.add(["FUNCTION", "LOAD", Buffer.from(code, "latin1")]);
+      this.restrict("function libraries", libraryReaders(code));
     }
   }
 
@@ -139,8 +147,8 @@ export class ChangeFeed implements EffectsView, Effects {
     this.#heldBytes = Infinity;
   }
 
-  skip(nouns: string): void {
-    this.#skipped.push(nouns);
+  restrict(nouns: string, readers: FormReaders): void {
+    this.#restrictions.push([nouns, readers]);
   }
 
   // ---- Requests and entries -----------------------------------------------------------------------------------
@@ -148,14 +156,14 @@ export class ChangeFeed implements EffectsView, Effects {
   /** A request that can be rolled back begins. */
   begin(): void {
     const mark = this.#commands.mark();
-    const skipped = this.#skipped.length;
+    const restrictions = this.#restrictions.length;
     const requestCommands = this.#requestCommands;
     const heldBytes = this.#heldBytes;
     const database = this.#database;
     const codes = this.#codes;
     this.#rollBack = () => {
       this.#commands.truncate(mark);
-      this.#skipped.length = skipped;
+      this.#restrictions.length = restrictions;
       this.#requestCommands = requestCommands;
       this.#heldBytes = heldBytes;
       this.#database = database;
@@ -186,8 +194,8 @@ export class ChangeFeed implements EffectsView, Effects {
   endEntry(timeMs: number, listener: FeedListener | null): boolean {
     if (this.#heldBytes > ENTRY_EFFECT_BYTES_MAX) return false;
     if (this.#commands.pendingBytes > 0) this.#passOn(listener);
-    if (this.#skipped.length > 0)
-      for (const nouns of this.#skipped.splice(0)) listener?.skipped(nouns);
+    if (this.#restrictions.length > 0)
+      for (const restriction of this.#restrictions.splice(0)) listener?.restricted(...restriction);
     return timeMs - this.renewedAtMs <= FEED_IDLE_MS;
   }
 

@@ -5,14 +5,18 @@
 import { ValueType, type EntryRef } from "@ferrite/storage";
 import { withDatabase } from "../../commands/arguments/database.ts";
 import type { WriteCommand, WriteContext } from "../../commands/command.ts";
+import { dumpSketch } from "../../commands/sketch/value-type.ts";
 import { openGroup } from "../../commands/stream/open-stream.ts";
 import { idText } from "../../commands/stream/stream-id-text.ts";
 import { TrimOptions } from "../../commands/stream/trim-options.ts";
+import { idempotentIdOf } from "../../commands/stream/xadd.ts";
 import { VALUE_TYPES } from "../../commands/value-types.ts";
 import type { EffectWord } from "../../commands/views/feed-view.ts";
 import { payloadFooter } from "../../rdb/payload.ts";
-import { ANY_REDIS } from "../../rdb/file-writer.ts";
+import { ANY_REDIS, type FormReaders } from "../../rdb/file-writer.ts";
 import { ValueOutput } from "../../rdb/value-output.ts";
+import { hasCompleteFeed } from "../../replay/level-rules.ts";
+import { encodeRequest } from "../../resp/multibulk.ts";
 import type { Argv } from "../../resp/argv.ts";
 import { formatScore } from "../../resp/double.ts";
 
@@ -27,8 +31,8 @@ export interface Effects {
   readonly hasJson: boolean;
   /** The default is the selected database. */
   add(words: readonly EffectWord[], database?: number): void;
-  /** Reports a change that Redis has no form for. */
-  skip(nouns: string): void;
+  /** Reports a change that only `readers` can store, besides Ferrite. */
+  restrict(nouns: string, readers: FormReaders): void;
   /** Ends the stream, because only a full copy can express the change. */
   giveUp(): void;
 }
@@ -39,6 +43,19 @@ type Rule = (effects: Effects, context: WriteContext, changes: readonly KeyChang
 const FIELDS_PER_COMMAND = 512;
 
 const SCORE_OPTIONS = ["NX", "XX", "GT", "LT", "CH", "INCR"];
+
+const NO_SERVER: FormReaders = {};
+const INDEX_CHANGE = /^ft\.(?:create|alter|drop|alias)/;
+/** A replica that lacks the command, or still remembers the ID, must not fail the transaction that has the entry. */
+const RECORD_IDEMPOTENT_ID = "redis.pcall('XIDMPRECORD', KEYS[1], unpack(ARGV))";
+
+/** The commands that not every server has. */
+const RESTRICTIONS: ReadonlyMap<string, readonly [nouns: string, readers: FormReaders]> = new Map([
+  ["xackdel", ["XACKDEL commands", { redis: 802 }]],
+  ["xdelex", ["XDELEX commands", { redis: 802 }]],
+  ["xcfgset", ["XCFGSET commands", { redis: 806 }]],
+  ["xnack", ["XNACK commands", { redis: 808 }]],
+]);
 
 const asRequested: Rule = (effects, { argv }) => effects.add(wordsOf(argv, 0));
 /** The command adds its effects itself (`WriteContext.effects`), or has none. */
@@ -56,6 +73,34 @@ function wordsOf(argv: Argv, start: number, end: number = argv.count): EffectWor
 
 function isLeftOut({ hasJson }: Effects, type: ValueType): boolean {
   return type === ValueType.Json ? !hasJson : VALUE_TYPES[type].rdb === null;
+}
+
+/** Adds a command as the message of a PING, which Redis ignores and `ferrite import` unpacks. */
+function addForFerrite(
+  effects: Effects,
+  { featureLevel }: WriteContext,
+  words: readonly EffectWord[],
+): void {
+  if (hasCompleteFeed(featureLevel)) effects.add(["PING", encodeRequest(words)]);
+}
+
+/** Sends the request of a write to a type that replicas do not get. Its last change is that of such a key, or its deletion. */
+const addLeftOutWrite: Rule = (effects, context, changes) => {
+  const { argv, keyspace, nowMs } = context;
+  addForFerrite(effects, context, wordsOf(argv, 0));
+  const { key } = changes.at(-1)!;
+  const ref = keyspace.find(key, 0, key.length, nowMs);
+  if (ref !== 0) effects.restrict(VALUE_TYPES[keyspace.type(ref)].nouns[1], NO_SERVER);
+};
+
+/** A change of a search index has no key event. */
+export function addIndexChange(
+  effects: Effects,
+  { name }: WriteCommand,
+  context: WriteContext,
+): void {
+  if (INDEX_CHANGE.test(name)) addForFerrite(effects, context, wordsOf(context.argv, 0));
+  if (name === "ft.create") effects.restrict("search indexes", NO_SERVER);
 }
 
 const addNewValues: Rule = (effects, context, changes) => {
@@ -96,16 +141,23 @@ function addValue(
   }
   if (type === ValueType.Hash) return addHash(effects, context, key, ref);
   const { rdb, nouns } = VALUE_TYPES[type];
-  if (isLeftOut(effects, type)) {
-    if (event === "restore") effects.add(["UNLINK", key]);
-    return effects.skip(nouns[1]);
-  }
+  if (isLeftOut(effects, type) && event !== "restore" && !hasCompleteFeed(context.featureLevel))
+    return effects.restrict(nouns[1], NO_SERVER);
   // Redis cannot restore the DUMP of a vector set, which lacks the graph.
   if (type === ValueType.VectorSet) return effects.giveUp();
   const output = new ValueOutput();
-  rdb!.dump(keyspace, ref, output, { nowMs, target: ANY_REDIS, idempotentIdsAtMs: nowMs });
+  if (rdb === null) dumpSketch(keyspace, ref, output);
+  else rdb.dump(keyspace, ref, output, { nowMs, target: ANY_REDIS, idempotentIdsAtMs: nowMs });
   output.raw(payloadFooter(output.bytes));
-  effects.add(["RESTORE", key, String(atMs), output.bytes, "REPLACE", "ABSTTL"]);
+  const restore = ["RESTORE", key, String(atMs), output.bytes, "REPLACE", "ABSTTL"];
+  if (!isLeftOut(effects, type)) {
+    if (type === ValueType.Stream)
+      effects.restrict("streams with the features of Redis 8", rdb!.forms[output.bytes[0]]);
+    return effects.add(restore);
+  }
+  if (event === "restore") effects.add(["UNLINK", key]);
+  addForFerrite(effects, context, restore);
+  effects.restrict(nouns[1], NO_SERVER);
 }
 
 /** Redis and Valkey cannot restore each other's hashes with expiring fields, so a hash is sent as commands. */
@@ -138,15 +190,19 @@ function addNamedFields(effects: Effects, context: WriteContext, hasValues: bool
   addFields(effects, context, { key: argv.bytes(1), fields }, hasValues);
 }
 
-/** Sends the present state of hash fields. Expired fields count until they are removed, as they do on a replica. */
+/**
+ * Sends the present state of hash fields. Expired fields count until they are removed, as they do on a replica. A deadline is removed
+ * with HSET, because Redis ignores HPERSIST for a field that has expired by its own clock.
+ */
 function addFields(
   effects: Effects,
-  { keyspace, nowMs }: WriteContext,
+  { keyspace, nowMs, featureLevel }: WriteContext,
   { key, fields }: { readonly key: Uint8Array; readonly fields: readonly Buffer[] },
   withValues: boolean,
 ): void {
   const { hashes } = keyspace;
   hashes.open(keyspace.find(key, 0, key.length, nowMs), 0);
+  const persistsBySetting = withValues || hasCompleteFeed(featureLevel);
   const pairs: Buffer[] = [];
   const missing: Buffer[] = [];
   const byDeadline = new Map<number, Buffer[]>();
@@ -155,15 +211,17 @@ function addFields(
       missing.push(field);
       continue;
     }
-    if (withValues) pairs.push(field, hashes.buffer.subarray(hashes.valueStart, hashes.valueEnd));
+    if (withValues || (persistsBySetting && hashes.deadlineMs === 0))
+      pairs.push(field, hashes.buffer.subarray(hashes.valueStart, hashes.valueEnd));
     byDeadline.getOrInsertComputed(hashes.deadlineMs, () => []).push(field);
   }
   if (pairs.length > 0) effects.add(["HSET", key, ...pairs]);
   for (const [deadlineMs, names] of byDeadline) {
     const named = ["FIELDS", String(names.length), ...names];
-    if (deadlineMs !== 0) effects.add(["HPEXPIREAT", key, String(deadlineMs), ...named]);
-    // HSET has removed the deadlines already.
-    else if (!withValues) effects.add(["HPERSIST", key, ...named]);
+    if (deadlineMs !== 0) {
+      effects.add(["HPEXPIREAT", key, String(deadlineMs), ...named]);
+      effects.restrict("expiring hash fields", { redis: 704, valkey: 900 });
+    } else if (!persistsBySetting) effects.add(["HPERSIST", key, ...named]);
   }
   if (missing.length > 0) effects.add(["HDEL", key, ...missing]);
 }
@@ -199,7 +257,8 @@ const addTransfer: Rule = (effects, context, changes) => {
   if (type === ValueType.VectorSet && event === "copy_to") return effects.giveUp();
   if (!isLeftOut(effects, type)) return asRequested(effects, context, changes);
   effects.add(["UNLINK", key], database);
-  effects.skip(VALUE_TYPES[type].nouns[1]);
+  addForFerrite(effects, context, wordsOf(context.argv, 0));
+  effects.restrict(VALUE_TYPES[type].nouns[1], NO_SERVER);
 };
 
 /** Names the ID of the new entry, and the exact length that a trim has left. */
@@ -212,12 +271,23 @@ const addEntryOrTrim: Rule = (effects, context, changes) => {
   const { head } = keyspace.streams;
   const { policy, producer, idempotentId, index } = options;
   const trim = changes.at(-1)!.event === "xtrim" ? ["MAXLEN", String(head.length)] : [];
-  if (trim.length > 0 && policy !== null && policy !== "KEEPREF") trim.push(policy);
+  if (trim.length > 0 && policy !== null && policy !== "KEEPREF") {
+    trim.push(policy);
+    effects.restrict(`trims with ${policy}`, { redis: 802 });
+  }
   if (event === "xtrim") return effects.add(["XTRIM", key, ...trim]);
-  const idempotency =
-    producer === 0 ? [] : wordsOf(argv, producer - 1, (idempotentId || producer) + 1);
   const entry = [idText(head.lastId), ...wordsOf(argv, index + 1)];
-  effects.add(["XADD", key, ...idempotency, ...trim, ...entry]);
+  if (producer === 0) return effects.add(["XADD", key, ...trim, ...entry]);
+  effects.restrict("the idempotent IDs of streams", { redis: 806 });
+  if (!hasCompleteFeed(context.featureLevel)) {
+    const idempotency = wordsOf(argv, producer - 1, (idempotentId || producer) + 1);
+    return effects.add(["XADD", key, ...idempotency, ...trim, ...entry]);
+  }
+  // With IDMP, a replica would drop the entry if it has not yet forgotten an earlier use of the ID.
+  const message = idempotentIdOf(argv, options);
+  effects.add(["XADD", key, ...entry]);
+  effects.add(["EVAL", RECORD_IDEMPOTENT_ID, "1", key, message.producer, message.id, entry[0]]);
+  if (trim.length > 0) effects.add(["XTRIM", key, ...trim]);
 };
 
 /** Servers correct an impossible ENTRIESREAD differently, so the group is sent as it is now. */
@@ -267,7 +337,18 @@ export function addEffects(
   context: WriteContext,
   changes: readonly KeyChange[],
 ): void {
-  // A JSON command that is not sent counts as a new value, which is reported, or as a deletion.
-  const isOfModule = (group === "json" && effects.hasJson) || group === "vector-set";
-  (RULES.get(name) ?? (isOfModule ? asRequested : addNewValues))(effects, context, changes);
+  const restriction = RESTRICTIONS.get(name);
+  if (restriction !== undefined) effects.restrict(...restriction);
+  if (group === "vector-set") effects.restrict("vector sets", { redis: 800 });
+  (RULES.get(name) ?? ruleOfGroup(effects, group, context.featureLevel))(effects, context, changes);
+}
+
+function ruleOfGroup(
+  { hasJson }: Effects,
+  group: WriteCommand["group"],
+  featureLevel: number,
+): Rule {
+  if (group === "vector-set" || (group === "json" && hasJson)) return asRequested;
+  const isOfLeftOutType = group === "json" || group === "probabilistic";
+  return isOfLeftOutType && hasCompleteFeed(featureLevel) ? addLeftOutWrite : addNewValues;
 }

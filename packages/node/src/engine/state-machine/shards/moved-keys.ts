@@ -139,8 +139,9 @@ export function storeMovedKey(
       const length = type === ValueType.Stream ? input.count() : 0;
       const idempotentIds = Array.from({ length }, () => [input.string(), input.string()] as const);
       try {
+        const encoded = value.subarray(input.at);
         const [form] = input.take(1);
-        if (!isReadableAt(featureLevel, form))
+        if (!isReadableAt(featureLevel, encoded))
           throw new RdbValueError("its type needs a later feature level");
         readValue(form, input, built);
         if (!built.end()) throw new RdbValueError("a collection is empty");

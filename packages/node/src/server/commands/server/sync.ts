@@ -66,7 +66,7 @@ export const psync: EdgeCommand = edge("psync", SHARED, {
 function handshakeOf(client: ClientView): ReplicaHandshake {
   if (!handshakes.has(client)) {
     const first = { readsMark: false, wantsStream: true, valkeyVersion: null, host: null, port: 0 };
-    handshakes.set(client, first);
+    handshakes.set(client, { ...first, isFerrite: false });
   }
   return handshakes.get(client)!;
 }
@@ -82,6 +82,7 @@ function runReplconf({ argv, client, reply, server }: EdgeContext): void {
     if (is("ACK")) return server.replica.source.acknowledge(client, number || 0);
     if (is("CAPA")) handshake.readsMark ||= argv.isWord(index + 1, "EOF");
     else if (is("RDB-ONLY") && (number === 0 || number === 1)) handshake.wantsStream = number === 0;
+    else if (is("ALL-TYPES") && number === 1) handshake.isFerrite = true;
     else if (is("LISTENING-PORT") && number >= 0) handshake.port = number;
     else if (is("IP-ADDRESS") && HOST.test(text)) handshake.host = text;
     else if (is("VERSION") && VERSION.test(text)) handshake.valkeyVersion = text;

@@ -76,6 +76,7 @@ export class FakeApply {
       ...parts,
       imports: new ImportTable(),
       listener: LISTENER,
+      settings: { current: defaultAgreedSettings() },
       refusesWhenFull: false,
     }));
     this.#transactions = new TransactionsInApply({ ...parts, changes, commands });
