@@ -17,7 +17,7 @@ const LARGE = ["events", "tasks", "scores"];
 /** The importer's user. A DUMP of a large key is refused, which fails the import. */
 const USER =
   "user mover on nopass ~* +@read -dump +psync +replconf +command +info +select +function|list " +
-  "+client|pause +client|unpause +client|list (+dump ~bull:* ~session:*)";
+  "+config|get +config|set +config|rewrite +client|pause +client|unpause +client|list (+dump ~bull:* ~session:*)";
 const FILL = `for at = tonumber(ARGV[1]), tonumber(ARGV[2]) do
   redis.call('XADD', 'events', '*', 'body', 'event ' .. at .. string.rep('.', 40))
   redis.call('RPUSH', 'tasks', 'task ' .. at .. string.rep('.', 40))
@@ -191,7 +191,7 @@ export async function runMigration(
         .then((text) => LARGE.filter((key) => text.includes(`,${key},`))),
       [],
     );
-    // The source is still paused, so this comparison reads every element of the large keys.
+    // The source refuses writes, so this comparison reads every element of the large keys.
     const sides = [
       "--from",
       `redis://${HOST}:${ports[1]}`,

@@ -109,7 +109,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import from a Redis Cluster", 
           `verified at ${seconds()} s, paused for ${cutover.pausedMs} ms\n${seen.errors}`,
       );
 
-      // Writes at the source are still paused, so the test can compare both sides directly, independently of the importer's own
+      // The source refuses writes, so the test can compare both sides directly, independently of the importer's own
       // comparison.
       const primaries = source.servers.slice(1, 4);
       const size = await sum(primaries, "DBSIZE");

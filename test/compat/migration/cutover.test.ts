@@ -168,12 +168,12 @@ test.each([
 describe.skipIf(missingRedis() !== null)("ferrite import --cutover", () => {
   const blockedWriters = "blocked_clients:1";
 
-  test("keeps renewing the source's write pause beyond --pause-timeout after the verification, so that a waiting writer stays blocked", async () => {
+  test("keeps renewing the source's write pause beyond --pause-timeout after the verification, so that a waiting writer stays blocked and is then refused", async () => {
     const { source, target, sides } = await startSides();
     const state = { count: 0, isWanted: true };
     const writing = (async (): Promise<void> => {
       while (state.isWanted) state.count = Number(await source.call("INCR", "count"));
-    })();
+    })().catch(String);
     const job = startImport([...sides, "--cutover", "--pause-timeout", "1500"]);
     await job.prints("Point the clients at Ferrite now");
     await source.hasInfo(blockedWriters);
@@ -185,10 +185,8 @@ describe.skipIf(missingRedis() !== null)("ferrite import --cutover", () => {
       expect(await source.call("INFO", "commandstats")).toMatch(/client\|pause:calls=\d\d/),
     );
     expect(await source.call("GET", "count")).toBe(String(count));
-    expect(await job.stop()).toBe(2);
-    expect(job.world.errors).toContain("clients are waiting at the source with writes");
-    await source.call("CLIENT", "UNPAUSE");
-    await writing;
+    expect(await job.stop()).toBe(0);
+    expect(await writing).toContain("NOREPLICAS");
   });
 
   test("reports a write that reaches the source after the verification, and does not copy it", async () => {

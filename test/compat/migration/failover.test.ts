@@ -130,6 +130,9 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
     expect(world.errors).toContain("no client is left at the source");
     expect(await new Server(target.port, "data-secret").call("GET", "count")).toBe("2");
     expect(await primary.call("GET", "count")).toBe("1");
+    await replica.call("REPLICAOF", "NO", "ONE");
+    for (const old of [primary, replica])
+      await expect(old.call("INCR", "count")).rejects.toThrow("NOREPLICAS");
     await sentinel.hasInfo(`status=ok,address=127.0.0.1:${target.port},`);
   });
 
@@ -145,7 +148,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
       `tls-key-file ${key}`,
       ...["tls-cert-file", "tls-ca-cert-file"].map((name) => `${name} ${certificate}`),
       "user mover on >secret ~* +@read +psync +replconf +command +info +select +function|list " +
-        "+client|pause +client|unpause",
+        "+client|pause +client|unpause +config|get +config|set +config|rewrite",
     ]);
     // This Sentinel has no TLS, so it cannot reach the primary. It still reports the primary's address, which is all that the
     // import needs.

@@ -218,7 +218,8 @@ function checkCommand(
   report: ImportReport,
   cluster?: DatabaseSessions,
 ): void {
-  const [words] = plainWrites(command, 0);
+  const words = plainWrites(command, 0).at(0);
+  if (words === undefined) return;
   const facts = factsOf(words);
   if (facts === null || facts.keys.length === 0) return leaveOutCommand(command, report);
   cluster?.requireDatabase(command.database);

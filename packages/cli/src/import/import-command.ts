@@ -34,7 +34,7 @@ interface ImportFlags extends ConnectionFlags, SourceFlags {
   readonly names: number;
 }
 
-/** The import succeeded, but something other than expired keys was left out. */
+/** The import succeeded, but something other than expired keys was left out, or the source may accept writes again. */
 const INCOMPLETE_EXIT_CODE = 2;
 const DIFFERENT_EXIT_CODE = 3;
 const PAUSE_MS_DEFAULT = 60_000;
@@ -52,13 +52,14 @@ Managed services often do not allow replicas: --scan copies their keys one by on
 
 A cutover compares both sides, pauses writes at the source, and copies and compares the last changes. If the sides are
 equal, the source stays paused until its clients have left, Ctrl-C is pressed or the file of --cutover-when is
-removed, and then for --pause-timeout more. Otherwise writes resume at once.
+removed. It then refuses writes until you run the command that is printed. If the sides differ, writes resume at once.
 
 Any node of a sharded cluster can be named; each key goes to its shard. Keys in databases other than 0 are refused.
 
-The exit status is 0 if all unexpired keys were imported, 2 if some were left out (they are counted and listed), 3
-if a comparison found differences or a write slipped through a cutover, and 1 if the import failed. The import of an RDB file can be repeated,
-because an equal key is not a conflict. Empty the cluster before you repeat another import.
+The exit status is 0 if all unexpired keys were imported, 2 if some were left out (they are counted and listed) or a
+restart would make the source of a cutover accept writes, 3 if a comparison found differences or a write slipped through
+a cutover, and 1 if the import failed. The import of an RDB file can be repeated, because an equal key is not a conflict.
+Empty the cluster before you repeat another import.
 
 Examples:
   $ ferrite import dump.rdb --dry-run
@@ -99,7 +100,7 @@ export function importCommand(world: World, finish: Finish): Command {
     )
     .option(
       "--pause-timeout <ms>",
-      `how long a cutover may take to verify, and how long the source stays paused after the import (default: ${PAUSE_MS_DEFAULT})`,
+      `how long a cutover may pause the source to verify the copy (default: ${PAUSE_MS_DEFAULT})`,
       wholeNumber(PAUSE_MS_MAX),
     )
     .option("--compare", "with --from: name the keys that differ, without writing", false)
@@ -199,7 +200,7 @@ async function runImport(
     onCopied: print,
   });
   if (held === "slipped") return DIFFERENT_EXIT_CODE;
-  return held === "waiting" ? INCOMPLETE_EXIT_CODE : code;
+  return held === "temporary" ? INCOMPLETE_EXIT_CODE : code;
 }
 
 function endingOf(world: World, flags: ImportFlags): Ending {

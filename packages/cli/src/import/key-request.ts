@@ -25,7 +25,7 @@ const PART_BYTES = 256 * 1024;
 
 /** `encoded` is the RDB type and value of anything but a string or stream. @throws RdbValueError if it is corrupt */
 export function valueParts(name: Buffer, encoded: Buffer): readonly (readonly Word[])[] {
-  const parts = new Parts(name);
+  const parts = new Parts(name, encoded);
   readValue(encoded[0], new ValueInput(encoded.subarray(1), Infinity), parts);
   return [...parts.commands, ...parts.expiries];
 }
@@ -34,11 +34,13 @@ class Parts implements ValueVisitor {
   readonly commands: Word[][] = [];
   readonly expiries: Word[][] = [];
   readonly #name: Buffer;
+  readonly #encoded: Buffer;
   #command = "";
   #vectors: VectorSetFacts | null = null;
   #bytes = 0;
 
-  constructor(name: Buffer) {
+  constructor(name: Buffer, encoded: Buffer) {
+    this.#encoded = encoded;
     this.#name = name;
   }
 
@@ -93,6 +95,12 @@ class Parts implements ValueVisitor {
 
   json(text: Buffer): void {
     this.commands.push(["JSON.SET", this.#name, "$", text]);
+  }
+
+  /** No command builds a probabilistic structure of every type in parts. */
+  sketch(): void {
+    const payload = Buffer.concat([this.#encoded, payloadFooter(this.#encoded)]);
+    this.commands.push(["RESTORE", this.#name, "0", payload, "REPLACE"]);
   }
 
   #add(...words: readonly Word[]): void {

@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import { contentsOf, payloadContent } from "@ferrite/node/rdb";
 import type { Requester } from "../connection/node-session.ts";
 import { RespError, itemsOf, type RespValue, type Word } from "../connection/resp-value.ts";
+import { convertAutomaticIds } from "./automatic-ids.ts";
 import type { ImportReport } from "./import-report.ts";
 import {
   isWrittenWhole,
@@ -129,6 +130,7 @@ export class KeyWriter {
   /** Waits while too many batches are in flight. @throws CliError if the cluster refused one of these keys or an earlier one */
   async write(keys: readonly Writable[]): Promise<void> {
     for (const key of keys) {
+      if (key.kind === "stream") await convertAutomaticIds(key);
       if (!isWrittenWhole(key)) {
         await this.finish();
         await this.#writeParts(key);

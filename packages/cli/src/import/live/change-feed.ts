@@ -151,6 +151,8 @@ const ARRIVAL_PRECISION_MS = 50;
 export class ChangeFeed {
   /** The replication ID to which the offsets belong. */
   id: string;
+  /** Whether the source is another Ferrite. */
+  readonly isFerrite: boolean;
   /** The primary as of the latest check. */
   primary: Primary;
   /** Null once the consumer has taken it. */
@@ -177,6 +179,7 @@ export class ChangeFeed {
   /** `link` has delivered the snapshot. */
   constructor(link: ReplicaLink, primary: Primary, snapshot: SnapshotFile, isSuccessor: boolean) {
     this.id = link.id;
+    this.isFerrite = link.isFerrite;
     this.primary = primary;
     this.snapshot = snapshot;
     this.isSuccessor = isSuccessor;

@@ -38,7 +38,7 @@ export class CutoverReport {
   comparison: ComparisonReport;
   /** From the start of the pause to the result. Null if writes were not paused. */
   pausedMs: number | null = null;
-  /** When the pause ends unless it is renewed, in Unix milliseconds. Null unless the cutover succeeded. */
+  /** When the pause ends unless the hold renews it, in Unix milliseconds. Null unless the cutover succeeded. */
   pausedUntilMs: number | null = null;
 
   constructor(names: number) {
@@ -63,7 +63,7 @@ export class CutoverReport {
     }
     return [
       `Cutover verified after a write pause of ${pausedMs} ms.`,
-      "Point the clients at Ferrite now. The source stays paused until they have left it, or until you press Ctrl-C.",
+      "Point the clients at Ferrite now. The source stays paused until they have left it or you press Ctrl-C, and then refuses writes.",
     ];
   }
 }

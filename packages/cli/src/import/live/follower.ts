@@ -14,6 +14,7 @@ import { checkFile, copyFile, snapshotOptions, type CopyOptions } from "../copy-
 import { counted } from "../import-report.ts";
 import { toBytes, DATABASES, KEYS_AT_ONCE, type DatabaseKey } from "../keys.ts";
 import { runLibraryCommand } from "../key-writer.ts";
+import { unpackFerriteWrites } from "../replay/ferrite-stream.ts";
 import { channelSessions } from "../replay/import-channel.ts";
 import { KeySet } from "../replay/key-set.ts";
 import {
@@ -219,7 +220,8 @@ export class Follower {
         stateOf: (key) =>
           isUnowned(key.name) ? "unknown" : this.#uncertain.stateOf(key, feed, offset),
       };
-      for (const command of commands.filter(isWrite)) {
+      const writes = feed.isFerrite ? unpackFerriteWrites(commands) : commands;
+      for (const command of writes.filter(isWrite)) {
         feed.lastWriteOffset = offset;
         this.writeCount++;
         if (this.onSlipped !== null) this.onSlipped(this.#namedKeys(command));

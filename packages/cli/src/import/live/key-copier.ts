@@ -4,6 +4,7 @@ import type { Requester } from "../../connection/node-session.ts";
 import { RespError, type RespValue, type Word } from "../../connection/resp-value.ts";
 import type { ValueKind } from "../../rdb/object-types.ts";
 import { keyText } from "../../terminal/key-text.ts";
+import { convertAutomaticIds } from "../automatic-ids.ts";
 import type { ImportReport } from "../import-report.ts";
 import {
   isWrittenWhole,
@@ -278,6 +279,7 @@ export class KeyCopier {
       if (!isGone) report.leaveOutOnce(isFirst ? "type" : "changed", facts.name, facts.kind);
       return isFirst && isGone ? [] : [["UNLINK", facts.name]];
     }
+    if (key.kind === "stream") await convertAutomaticIds(key);
     if (isFirst) report.written++;
     else report.changed++;
     this.copiedBytes += (key.value ?? key.encoded!).length;

@@ -38,6 +38,8 @@ export class ReplicaLink {
   offset = 0;
   /** If false, a snapshot precedes the commands. */
   isContinued = false;
+  /** Whether the source is another Ferrite. */
+  isFerrite = false;
   readonly #where: string;
   readonly #socket: Socket;
   readonly #source: ByteSource;
@@ -59,17 +61,24 @@ export class ReplicaLink {
   static async open(
     session: NodeSession,
     from: ReplicationPosition | null = null,
+    isFerrite = false,
   ): Promise<ReplicaLink> {
-    const [reply] = await session.ask([
+    const [reply, , , allTypes] = await session.ask([
       ["REPLCONF", "capa", "eof", "capa", "psync2"],
       // The import works without these two, so a server may refuse them.
       // Sentinel ignores a replica with an invalid port. It would list the default, 0, as a replica that is down.
       ["REPLCONF", "listening-port", "-1"],
       // Valkey 9 drops the link of an older replica if its data needs the new RDB format.
       ["REPLCONF", "version", "9.0.0"],
+      ...(isFerrite ? [["REPLCONF", "all-types", "1"]] : []),
     ]);
     if (reply instanceof RespError) throw refusesReplicas(session.where, reply.text);
+    if (allTypes instanceof RespError) {
+      const fix = "upgrade it to 0.5.0, or stop its writers and use `--scan`";
+      throw new CliError("refused", `${session.where} would not replicate every type: ${fix}`);
+    }
     const link = new ReplicaLink(session.where, session.handOver());
+    link.isFerrite = isFerrite;
     try {
       await link.#begin(from);
       return link;

@@ -1,6 +1,6 @@
 /**
- * Keeps the source paused after a cutover, until its clients are gone or the operator confirms. A write that the source
- * accepts meanwhile is not copied, because the clients of Ferrite may have changed its key, so it is reported.
+ * Keeps the source paused after a cutover, until its clients are gone or the operator confirms, and then makes it refuse writes.
+ * A write that the source accepts meanwhile is not copied, because the clients of Ferrite may have changed its key, so it is reported.
  */
 import { existsSync } from "node:fs";
 import { formatHostPort } from "@ferrite/node/config";
@@ -15,7 +15,11 @@ import { nameList } from "../import-report.ts";
 import { accepted, readInfo, reconnecting, type Address } from "../source/source-topology.ts";
 import type { ChangeFeed } from "./change-feed.ts";
 import type { SourceLinks } from "./source-links.ts";
+import { WriteFence } from "./write-fence.ts";
 
+/** Ten years, so that the source accepts no write if the importer is killed or cannot change its settings. */
+const HOLD_MS = 10 * 365 * 86_400_000;
+/** The pause is renewed, because another client may end it. */
 const RENEW_INTERVAL_MS = 250;
 /** The source must be without clients for this long, because a client may be about to reconnect. */
 const QUIET_MS = 3000;
@@ -25,8 +29,8 @@ const DRAIN_TIMEOUT_MS = 10_000;
 const SLIPPED_KEYS_MAX = 100_000;
 const ADDRESSES_SHOWN = 3;
 
-/** "waiting" means that writes wait at the source, which will run them when the pause ends. */
-export type HoldOutcome = "clean" | "waiting" | "slipped";
+/** "temporary" means that a server of the source accepts writes again if it restarts. */
+export type HoldOutcome = "clean" | "temporary" | "slipped";
 
 /** The writes that the source has accepted since it was paused. */
 export class SlippedWrites {
@@ -60,18 +64,18 @@ interface HeldServer {
   readonly address: Address;
   /** Null for a replica. */
   readonly feed: ChangeFeed | null;
+  /** Until then, a failed renewal is taken for a short outage. */
   pausedUntilMs: number;
+  isShutDown: boolean;
   /** The replication offset at the latest renewal. */
   offset: number;
+  /** The address of each client, or null if the server does not show it. */
   clients: readonly Client[];
   /** Whether a failed renewal has been reported. */
   isReported: boolean;
 }
 
-interface Client {
-  readonly address: string | null;
-  readonly isBlocked: boolean;
-}
+type Client = string | null;
 
 export class SourceHold {
   readonly slipped: SlippedWrites = new SlippedWrites();
@@ -86,7 +90,7 @@ export class SourceHold {
 
   get status(): string {
     const clients = this.#clients();
-    const known = clients.flatMap(({ address }) => address ?? []).slice(0, ADDRESSES_SHOWN);
+    const known = clients.filter((address) => address !== null).slice(0, ADDRESSES_SHOWN);
     return `the source is paused; clients left: ${clients.length}${known.length === 0 ? "" : ` (${known.join(", ")})`}`;
   }
 
@@ -107,13 +111,10 @@ export class SourceHold {
         notify("a write has slipped through the pause");
       await pause(Math.min(RENEW_INTERVAL_MS, pauseTimeoutMs / 4), stop);
     }
-    await this.#drain();
-    const seconds = Math.floor(pauseTimeoutMs / 1000);
-    const left = this.#clients();
-    notify(
-      `${left.length === 0 ? "no client is left at the source" : `clients left at the source: ${left.length}`}; ` +
-        `shut it down, because it accepts writes again in ${seconds} s`,
-    );
+    const left = this.#clients().length;
+    notify(left === 0 ? "no client is left at the source" : `clients left at the source: ${left}`);
+    const fences = await this.#fence();
+    for (const line of fences.flatMap((fence) => fence.lines())) notify(line);
     if (this.slipped.count > 0) notify(this.slipped.text(names));
     if (this.#doubt !== null) {
       throw new CliError(
@@ -122,9 +123,20 @@ export class SourceHold {
       );
     }
     if (this.slipped.count > 0) return "slipped";
-    if (!left.some(({ isBlocked }) => isBlocked)) return "clean";
-    notify("clients are waiting at the source with writes, which Ferrite will not get");
-    return "waiting";
+    return fences.every(({ problem }) => problem === null) ? "clean" : "temporary";
+  }
+
+  /** Makes every running server refuse writes, and reads those that it has accepted until then. */
+  async #fence(): Promise<readonly WriteFence[]> {
+    const { source } = this.#options.sides;
+    const running = [...this.#servers.values()].filter(({ isShutDown }) => !isShutDown);
+    const fences = await Promise.all(
+      running.map(({ address }) => WriteFence.raise(address, source.at(address))),
+    );
+    await Promise.all(running.map((server) => this.#renew(server)));
+    await this.#drain();
+    await Promise.all(fences.map((fence) => fence.endPause()));
+    return fences;
   }
 
   #clients(): readonly Client[] {
@@ -134,7 +146,7 @@ export class SourceHold {
   #add(address: Address, feed: ChangeFeed | null, pausedUntilMs: number): void {
     const name = formatHostPort(address);
     if (this.#servers.has(name)) return;
-    const unseen = { offset: 0, clients: [], isReported: false };
+    const unseen = { offset: 0, clients: [], isReported: false, isShutDown: false };
     this.#servers.set(name, { address, feed, pausedUntilMs, ...unseen });
   }
 
@@ -144,10 +156,11 @@ export class SourceHold {
     const untilMs = Date.now() + pauseTimeoutMs;
     try {
       const [reply] = await reconnecting(() =>
-        server.ask([["CLIENT", "PAUSE", String(pauseTimeoutMs), "WRITE"]]),
+        server.ask([["CLIENT", "PAUSE", String(HOLD_MS), "WRITE"]]),
       );
       accepted(server, "CLIENT PAUSE", reply);
       held.pausedUntilMs = untilMs;
+      held.isShutDown = false;
       held.clients = await reconnecting(() => readClients(server));
       if (held.feed !== null)
         this.#check(held, held.feed, await reconnecting(() => readInfo(server, "replication")));
@@ -155,9 +168,9 @@ export class SourceHold {
       if (!(error instanceof CliError)) throw error;
       // A server that has been shut down accepts no writes, and its link has delivered all that it had.
       const isShutDown = isRefusedConnection(error);
+      held.isShutDown = isShutDown;
       if (isShutDown || held.feed === null) held.clients = [];
-      else if (Date.now() < held.pausedUntilMs)
-        held.clients = [{ address: null, isBlocked: false }];
+      else if (Date.now() < held.pausedUntilMs) held.clients = [null];
       else {
         held.clients = [];
         this.#doubt ??= error.message;
@@ -206,19 +219,13 @@ async function readClients(server: Requester): Promise<readonly Client[]> {
     return lines
       .filter((line) => line !== "" && !/ name=sentinel-| flags=\w*[SM]/.test(line))
       .filter((line) => line !== own && (own === undefined || shardOf(line) === shardOf(own)))
-      .map((line) => ({
-        address: printable(/ addr=(\S+)/.exec(line)?.[1] ?? ""),
-        isBlocked: / flags=\w*b/.test(line),
-      }));
+      .map((line) => printable(/ addr=(\S+)/.exec(line)?.[1] ?? ""));
   }
   // A user without CLIENT LIST learns only the numbers, which include Sentinels and a replica's link to its primary.
   const facts = await readInfo(server, "default");
   const own = facts.get("master_link_status") === "up" ? 2 : 1;
   const length = Number(facts.get("connected_clients")) - own;
-  return Array.from({ length }, (_, at) => ({
-    address: null,
-    isBlocked: at < Number(facts.get("blocked_clients")),
-  }));
+  return Array.from({ length }, () => null);
 }
 
 function shardOf(clientLine: string): number {

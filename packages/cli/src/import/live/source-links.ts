@@ -5,7 +5,7 @@ import { commonSlots, joinSlots, withoutSlots, type SlotRanges } from "@ferrite/
 import { CliError, unreachable } from "../../errors.ts";
 import { pause, untilStopped } from "../../stop-signal.ts";
 import type { SourceSessions } from "../source/source-sessions.ts";
-import { readInfo, reconnecting, type Primary } from "../source/source-topology.ts";
+import { accepted, readInfo, reconnecting, type Primary } from "../source/source-topology.ts";
 import { ChangeFeed, receiveSnapshot } from "./change-feed.ts";
 import { ReplicaLink } from "./replica-link.ts";
 
@@ -211,6 +211,11 @@ export class SourceLinks {
   async #check(primary: Primary, mayLink = true): Promise<PrimaryState> {
     const { source } = this.#options;
     const server = source.at(primary);
+    // After a read, a Ferrite follower has applied every write that any node has acknowledged.
+    if (this.#at(primary)?.feed.isFerrite === true) {
+      const [size] = await reconnecting(() => server.ask([["DBSIZE"]]));
+      accepted(server, "DBSIZE", size);
+    }
     const facts = await reconnecting(() => readInfo(server, "replication"));
     const isPrimary = facts.get("role") === "master";
     if (!isPrimary && source.topology.kind !== "server") {
@@ -251,7 +256,11 @@ export class SourceLinks {
     const address = formatHostPort(primary);
     const history = [facts.get("master_replid"), facts.get("master_replid2")];
     const unlinked = [...this.#followed.values()].filter(({ feed }) => !feed.isLinked);
-    const before = unlinked.find(({ feed }) => history.includes(feed.id));
+    const server = await readInfo(source.at(primary), "server");
+    // A running Ferrite node loses no write, but starts a new stream after a change that only a full copy can express.
+    const isRestartedStream = ({ feed, runId }: Followed): boolean =>
+      feed.isFerrite && runId === server.get("run_id");
+    const before = unlinked.find((one) => history.includes(one.feed.id) || isRestartedStream(one));
     const hasSameSlots = ({ feed }: Followed): boolean =>
       isDeepStrictEqual(feed.slots, primary.slots);
     if (before === undefined && unlinked.some(hasSameSlots)) {
@@ -260,12 +269,14 @@ export class SourceLinks {
         `${address} does not continue the data that was copied, as after a restart without an RDB file, so it may have lost writes`,
       );
     }
-    const server = await readInfo(source.at(primary), "server");
     // A server with a new replication ID has the former history up to this offset.
     const sharedOffset = Number(facts.get("second_repl_offset")) - 1;
     const id = before?.feed.id;
     const isBehind =
-      before !== undefined && id !== history[0] && sharedOffset < before.feed.receivedOffset;
+      before !== undefined &&
+      !before.feed.isFerrite &&
+      id !== history[0] &&
+      sharedOffset < before.feed.receivedOffset;
     if (isBehind && hasRestarted(before, primary, server)) {
       await this.#drain([before]);
       if (sharedOffset < before.feed.lastWriteOffset) {
@@ -306,6 +317,7 @@ export class SourceLinks {
       link = await ReplicaLink.open(
         session,
         feed === undefined ? null : { id: feed.id, offset: feed.receivedOffset },
+        server.has("ferrite_version"),
       );
       if (feed === undefined || !link.isContinued) {
         const onBytes = (count: number): void => void (this.snapshotBytes += count);

@@ -32,7 +32,7 @@ const OPTION_BYTES_MAX = 8;
 
 /**
  * Redis before 7 replicates durations, which count from `nowMs`. Commands that treat several keys independently are
- * split, because their keys may belong to different shards.
+ * split, because their keys may belong to different shards. A command that has changed nothing is dropped.
  */
 export function plainWrites({ name, words }: StreamCommand, nowMs: number): readonly Words[] {
   const [first, key, third] = words;
@@ -55,6 +55,8 @@ export function plainWrites({ name, words }: StreamCommand, nowMs: number): read
       return [
         [SET, key, ...words.slice(3), PXAT, timeAfter(third, name === "setex" ? 1000 : 1, nowMs)],
       ];
+    case "xadd":
+      return isRejectedDuplicate(words) ? [] : [words];
     case "set":
       return [withAbsoluteOption(words, 3, nowMs)];
     case "getex":
@@ -73,6 +75,35 @@ export function plainWrites({ name, words }: StreamCommand, nowMs: number): read
     default:
       return [words];
   }
+}
+
+/** The options of XADD, each with its number of words. `nomkstream` is cut as `optionOf` cuts it. */
+const XADD_OPTIONS: ReadonlyMap<string, number> = new Map(
+  Object.entries({
+    nomkstrea: 1,
+    keepref: 1,
+    delref: 1,
+    acked: 1,
+    maxlen: 2,
+    minid: 2,
+    limit: 2,
+    idmpauto: 2,
+    idmp: 3,
+  }),
+);
+
+/** Redis replicates an XADD that it has accepted with the ID of the entry, and one that it has rejected as a duplicate unchanged. */
+function isRejectedDuplicate(words: Words): boolean {
+  let isIdempotent = false;
+  for (let at = 2; at + 1 < words.length;) {
+    const option = optionOf(words[at]);
+    const length = XADD_OPTIONS.get(option);
+    if (length === undefined) return isIdempotent && option === "*";
+    const hasOperator = option.startsWith("m") && ["~", "="].includes(optionOf(words[at + 1]));
+    isIdempotent ||= option.startsWith("idmp");
+    at += length + (hasOperator ? 1 : 0);
+  }
+  return false;
 }
 
 export function unlinkOf(key: Buffer): Words {
@@ -109,7 +140,7 @@ function timeAfter(duration: Buffer, unitMs: number, nowMs: number): Buffer {
 const COMMAND_BYTES_MAX: number = 64 * 1024 * 1024;
 /** Commands that a stream may contain although they change nothing that is imported. */
 const NO_WRITES = new Set(["ping", "replconf", "publish", "spublish", "script", "pfcount"]);
-/** The importer cannot read the values of the first group, and a script depends on more than its keys. */
+/** The importer cannot read Redis's values of the first group, and a script depends on more than its keys. */
 const UNREPLAYED_GROUPS = new Set(["probabilistic", "scripting", "search", "ferrite"]);
 /** Commands that change a search index, in their public and their replicated forms. */
 export const INDEX_COMMAND: RegExp = /^_?ft\.(?!sug)/;
@@ -189,7 +220,7 @@ export class Replayer {
       const facts = this.#options.factsOf(words);
       if (facts === null || facts.keys.length === 0) return false;
       const keys = this.#inRange(keysOf(command, words, facts));
-      const problem = this.#problemOf(words, facts, keys);
+      const problem = this.#problemOf(command, words, facts, keys);
       const states = keys.map((key) => origin.stateOf?.(key) ?? "before");
       if (problem === null && states.every((state) => state === "before")) {
         this.#queue(command.database, words, keys, facts.hasUnnamedKeys, origin.unit);
@@ -235,6 +266,7 @@ export class Replayer {
 
   /** Returns why the command cannot be replayed, or null. */
   #problemOf(
+    { isRepeatable = false }: StreamCommand,
     words: readonly Buffer[],
     facts: RequestFacts,
     keys: readonly NamedKey[],
@@ -243,7 +275,7 @@ export class Replayer {
     const slots =
       channel.cluster.router === null ? [] : keys.map(({ name }) => slotOf(toBytes(name)));
     let problem: string | null = null;
-    if (!isReplayed(facts)) problem = "cannot be replayed";
+    if (!isRepeatable && !isReplayed(facts)) problem = "cannot be replayed";
     else if (keys.length < facts.keys.length || (keys.length === 1 && isMove(words))) {
       problem = "uses a database that Ferrite lacks";
     } else if (slots.some((slot) => slot !== slots[0])) problem = "has keys in several slots";

@@ -17,6 +17,8 @@ export interface StreamCommand {
   readonly name: string;
   readonly words: readonly Buffer[];
   readonly database: number;
+  /** Another Ferrite has run it, and it has the same result here, although its group is not replayed from other sources. */
+  readonly isRepeatable?: boolean;
 }
 
 /** A single command, or the commands between MULTI and EXEC. */
