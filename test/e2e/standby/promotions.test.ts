@@ -191,3 +191,23 @@ it("a promotion completes even if each standby node is killed and restarted part
   expect(promoted.output, promoted.errorOutput).toContain("with the voters s0n3, s0n4");
   for (const node of west) expect(await call(node, "GET", "kept")).toBe("value");
 }, 150_000);
+
+it("an old voter acknowledges no write while the promoted node is slow to reply", async () => {
+  regions = await TwoRegions.start({ nodes: 1 });
+  const [[old], [promoted]] = [regions.nodesOf("east"), regions.nodesOf("west")];
+  const yes = await regions.confirmation();
+  await regions.destroy("east");
+  const result = await regions.promote(promoted, ...yes);
+  expect(result.exitCode, result.errorOutput).toBe(0);
+  const pid = promoted.shard.pid(promoted.index);
+  process.kill(pid, "SIGSTOP");
+  regions.spawn(old);
+  await until("the old voter asks its standby", async () => {
+    const reply = await call(old, "SET", "order", "paid").catch(() => null);
+    expect(reply).not.toBe("OK");
+    return reply instanceof RespError && reply.text.includes("checking that its standby");
+  });
+  process.kill(pid, "SIGCONT");
+  await old.shard.ended(old.index);
+  expect(isSuperseded(old)).toBe(true);
+}, 150_000);

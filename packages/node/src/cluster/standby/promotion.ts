@@ -22,6 +22,7 @@ import {
   type PromotionRequest,
   type Survey,
 } from "./promotion-messages.ts";
+import type { StandbyReply } from "./standby-check.ts";
 import { formerCluster, isSupersededBy, type FormerCluster } from "./supersession.ts";
 
 const KIND = "promotion";
@@ -176,6 +177,17 @@ export class Promotion {
       if (this.#mustRestart) this.#restart();
     }
     return { states: [this.#state(), ...states], silent };
+  }
+
+  /** Asks whether a standby node is leaving this cluster. */
+  async askStandby(node: NamedAddress): Promise<StandbyReply> {
+    const { view, genesis } = this.#ports;
+    const isSelf = node.name === view.nodeName;
+    const state = isSelf ? this.#state() : await this.#ask(node, { plan: null }, CALL_TIMEOUT_MS);
+    if (this.#isSuperseded || this.#mustRestart) return "leaving";
+    if (typeof state === "string") return "silent";
+    if (state.plan !== null && this.#shardToLeave(state.plan) !== undefined) return "leaving";
+    return state.genesis.clusterId === genesis.clusterId ? "stays" : "silent";
   }
 
   /** Call about twice a second. */

@@ -13,6 +13,8 @@ let requests: ((errorText: string | null) => void)[];
 let freshness: Freshness;
 let endTurn: () => void;
 let clockReads: number;
+/** The running checks of the standby, or null without a standby. */
+let standbyChecks: (() => void)[] | null;
 
 /** Returns the error that the first command of an event loop tick would get. */
 function refusal(): string | null {
@@ -38,6 +40,7 @@ beforeEach(() => {
   knowsLeader = false;
   requests = [];
   clockReads = 0;
+  standbyChecks = null;
   endTurn = () => undefined;
   freshness = new Freshness(
     {
@@ -49,6 +52,7 @@ beforeEach(() => {
         endTurn = run;
       },
       confirm: (done) => void requests.push(done),
+      checkStandby: (done) => standbyChecks?.push(done) !== undefined,
       busyMs: () => busyMs,
       isAlone: () => isAlone,
       knowsLeader: () => knowsLeader,
@@ -226,4 +230,17 @@ describe("a node's trust that its ACL state is up to date", () => {
     nowMs += 3_600_000;
     expect(refusal()).toBeNull();
   });
+});
+
+it("a node with a standby checks it after a start and after a loss of its quorum, but not while it serves", () => {
+  standbyChecks = [];
+  for (let outage = 0; outage < 2; outage++) {
+    runTo(nowMs + 30_000, null);
+    expect(refusal()).toContain("checking that its standby has not been promoted");
+    expect(standbyChecks).toHaveLength(1);
+    standbyChecks.pop()!();
+    runTo(nowMs + 30_000, null);
+    expect([refusal(), standbyChecks]).toEqual([null, []]);
+    runTo(nowMs + 10_000, "CLUSTERDOWN no quorum");
+  }
 });

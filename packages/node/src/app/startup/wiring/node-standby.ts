@@ -7,6 +7,7 @@ import {
   type Survey,
 } from "../../../cluster/standby/promotion-messages.ts";
 import { Promotion } from "../../../cluster/standby/promotion.ts";
+import { checkStandby, type StandbyCheckPorts } from "../../../cluster/standby/standby-check.ts";
 import { everyInterval } from "../../../platform/os/shared-wakes.ts";
 import {
   checkRequestAge,
@@ -88,6 +89,14 @@ export function runStandby(node: RunningNode, lostKeyList: string): Promotion {
   settings.checkBefore(["region"], () =>
     Promise.resolve(promotion.isUnderWay ? "the node takes part in a standby's promotion" : null),
   );
+  const stopping = new AbortController();
+  const checked: StandbyCheckPorts = {
+    members: () => view.members(),
+    ask: (member) => promotion.askStandby(member),
+    logger,
+    signal: stopping.signal,
+  };
+  replica.access.checkStandby = (done) => checkStandby(checked, done);
   const requests = new RequestPoller(CHANNEL, {
     dataDirectory: dataDir,
     logger,
@@ -114,6 +123,7 @@ export function runStandby(node: RunningNode, lostKeyList: string): Promotion {
   startTimers();
   const stopListening = settings.onChange(startTimers);
   parts.add("standby", () => {
+    stopping.abort();
     stopListening();
     for (const stop of stops) stop();
   });

@@ -26,6 +26,8 @@ export interface FreshnessPorts {
   knowsLeader(): boolean;
   /** This node's users are a copy of shard 0's (the "first shard"), so other shards must confirm them too. */
   needsOtherShards?(): boolean;
+  /** See `UsersAccess.checkStandby`. */
+  checkStandby?(done: () => void): boolean;
   /** Runs soon, after the I/O that is ready now. */
   defer(run: () => void): void;
 }
@@ -41,6 +43,8 @@ export const RENEWAL_MS_MAX = 1000;
 /** Reading the clock costs as much as a small command, so this many checks in one event loop turn share a read. */
 export const ASKS_PER_CLOCK_READ = 64;
 
+const CHECKING_STANDBY = "CLUSTERDOWN this node is checking that its standby has not been promoted";
+
 export class Freshness {
   readonly #ports: FreshnessPorts;
   #maxStalenessMs: number;
@@ -55,6 +59,8 @@ export class Freshness {
   /** The monotonic and busy time of the last confirmed request. */
   #confirmed = { askedAtMs: -Infinity, busyMs: 0 };
   #delay: PromiseWithResolvers<void> | null = null;
+  /** When the last check of the standby ended, or null while one runs. */
+  #standbyCheckedAtMs: number | null = -Infinity;
 
   constructor(ports: FreshnessPorts, maxStalenessMs: number) {
     this.#ports = ports;
@@ -88,6 +94,7 @@ export class Freshness {
     }
     const { stalenessMs } = this;
     if (stalenessMs >= this.#maxStalenessMs) {
+      if (this.#standbyCheckedAtMs === null) return CHECKING_STANDBY;
       return refusalText(stalenessMs, this.#ports);
     }
     this.#asksLeft = ASKS_PER_CLOCK_READ - 1;
@@ -130,10 +137,15 @@ export class Freshness {
     this.#asksLeft = 0;
   };
 
+  /** Call after apply. A node that replays its log may be alone only in its first entries. */
+  protected checkAlone(): void {
+    this.#isAlone &&= this.#ports.isAlone();
+  }
+
   /** Rejects all credentials until a request made after this call is confirmed. */
   forget(): void {
     this.#freshAsOfMs = -Infinity;
-    this.#isAlone = this.#isAlone && this.#ports.isAlone();
+    this.checkAlone();
     this.#asksLeft = 0;
     this.#question = null;
   }
@@ -160,6 +172,7 @@ export class Freshness {
       QUESTION_INTERVAL_MS_MAX,
     );
     if (this.#question !== null || nowMs - this.#freshAsOfMs < intervalMs) return;
+    if (this.#standbyCheckedAtMs === null) return;
     const asksOtherShards = this.#ports.needsOtherShards?.() === true;
     const done: Confirmation = (errorText) => {
       if (this.#question !== question) return;
@@ -167,12 +180,23 @@ export class Freshness {
       if (errorText !== null) return;
       // The entries that this request waited for may have made the other shards' confirmation necessary.
       if (!asksOtherShards && this.#ports.needsOtherShards?.() === true) return;
+      if (this.#awaitsStandby()) return;
       this.#freshAsOfMs = question.askedAtMs;
       this.#confirmed = question;
     };
     const question = { askedAtMs: nowMs, busyMs: this.#ports.busyMs(), done };
     this.#question = question;
     this.#ports.confirm(done);
+  }
+
+  /** A node that has not been serving may have been given up for its standby, so its own quorum is not enough to resume. */
+  #awaitsStandby(): boolean {
+    const knownAtMs = Math.max(this.#freshAsOfMs, this.#standbyCheckedAtMs ?? -Infinity);
+    if (this.#ports.monotonicMs() - knownAtMs < this.#maxStalenessMs) return false;
+    const resume = (): void => void (this.#standbyCheckedAtMs = this.#ports.monotonicMs());
+    if (this.#ports.checkStandby?.(resume) !== true) return false;
+    this.#standbyCheckedAtMs = null;
+    return true;
   }
 }
 

@@ -58,6 +58,8 @@ export class UsersAccess extends Freshness implements AccessState {
   #isStopped = false;
   /** Set before the first tick, on a node that can be part of a sharded cluster. */
   shared: SharedUsers | null = null;
+  /** Set before the first tick. It returns false without a standby, and otherwise calls `done` later, when this node may serve. */
+  checkStandby: (done: () => void) => boolean = () => false;
 
   constructor(replica: ReplicaContext) {
     super(
@@ -74,9 +76,13 @@ export class UsersAccess extends Freshness implements AccessState {
           if (shared?.isSecondary === true) shared.poll();
           return replica.confirmRead(done);
         },
-        isAlone: () => replica.isAlone() && this.shared?.isSecondary !== true,
+        isAlone: () =>
+          replica.isAlone() &&
+          replica.machine.configuration.learners.length === 0 &&
+          this.shared?.isSecondary !== true,
         knowsLeader: () => replica.core.leader() !== null,
         needsOtherShards: () => this.shared?.needsOtherShards === true,
+        checkStandby: (done) => this.checkStandby(done),
         defer: (run) => replica.defer(run),
       },
       replica.limits.aclMaxStalenessMs,
@@ -209,6 +215,7 @@ export class UsersAccess extends Freshness implements AccessState {
 
   /** Called in every round, after apply. */
   work(): void {
+    this.checkAlone();
     this.#reports.check(this.#replica.appliedIndex());
     this.#settlements.work();
   }
