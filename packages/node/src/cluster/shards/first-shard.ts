@@ -8,6 +8,7 @@ import { isIncomplete, type CallOutcome, type SharedCommand } from "./shards-vie
 import type { ShardActor } from "../../engine/shards/shard-state.ts";
 import type { AgreedChange } from "../replica/metadata/replicated-settings.ts";
 import { LEVEL_0_4, LEVEL_0_5, RELEASED_LEVEL } from "../../engine/feature-level.ts";
+import { inheritsSharedState } from "../../engine/replay/level-rules.ts";
 import { encodeRequest } from "../../engine/resp/multibulk.ts";
 import {
   haveSameMembers,
@@ -43,6 +44,9 @@ const SHARDS_TO_OUTVOTE_FIRST = 3;
 const NEEDS_TLS = "ERR shards use mutual TLS; set peer-tls-cert-file on this node";
 const FORMER_GROUP =
   "CLUSTERDOWN this group joins after acl-max-staleness-ms, when the group that it replaces has stopped serving";
+
+const INHERITING =
+  "CLUSTERDOWN the first shard was restored, and another shard may have newer definitions; see `ferrite shard repair`";
 
 export class FirstShard extends ShardComponent {
   readonly #majority: MajorityContact;
@@ -91,7 +95,10 @@ export class FirstShard extends ShardComponent {
     const unconfirmed = yield* wait<string | null>((done) => node.replica.confirmRead(done));
     if (unconfirmed !== null) return refused(unconfirmed);
     if (node.shardId !== FIRST_SHARD) return unsent("this is not the first shard");
-    const refusal = (yield* this.#admit(request, body, from)) ?? (yield* this.#confirmRule(body));
+    const refusal =
+      (yield* this.#admit(request, body, from)) ??
+      (yield* this.#inherit(body)) ??
+      (yield* this.#confirmRule(body));
     if (refusal !== null) return refused(refusal);
     const first = node.options.clusterId;
     const { id } = body.group;
@@ -139,6 +146,15 @@ export class FirstShard extends ShardComponent {
       node.ports.shardJoined(group.id, from.name);
     }
     return error;
+  }
+
+  /** A restored first shard commits a joining group's state before it replies, because the group then replaces its copy. */
+  *#inherit({ offered }: SyncRequest): Task<string | null> {
+    const { record, replica } = this.node;
+    const isDue =
+      record!.repair?.isRestored === true && inheritsSharedState(replica.machine.members.level);
+    if (offered === undefined || !isDue) return null;
+    return errorOf(yield* this.node.propose({ kind: "inherit", offered }));
   }
 
   /** The shard that serves slots of an intact group that the map does not list. A repair would give them back to that group. */
@@ -214,6 +230,7 @@ export class FirstShard extends ShardComponent {
   }
 
   *#runCommand(command: SharedCommand, actor: ShardActor): Task<SharedOutcome> {
+    if (this.node.record?.repair?.isRestored === true) return { ok: false, errorText: INHERITING };
     const { shards } = this.node.replica;
     const record = encodeRequest([...command.name.split("|"), ...command.arguments]);
     const outcome = yield* wait<InternalOutcome>((done) => shards.propose(record, actor, done));

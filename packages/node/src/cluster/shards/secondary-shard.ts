@@ -8,6 +8,8 @@ import { LEVEL_0_4 } from "../../engine/feature-level.ts";
 import { isIncomplete, type CallOutcome } from "./shards-view.ts";
 import type { ShardActor, ShardRecord } from "../../engine/shards/shard-state.ts";
 import { FIRST_SHARD } from "../../engine/shards/slot-map.ts";
+import { inheritsSharedState } from "../../engine/replay/level-rules.ts";
+import { offeredState } from "../../engine/state-machine/shards/newer-state.ts";
 import { NOT_EMPTY, usersDifference } from "../../engine/state-machine/shards/shards-in-apply.ts";
 import type { Confirmation } from "../replica/users/freshness.ts";
 import { FailureReasons, weightOf, outdatedShard } from "./failure-reasons.ts";
@@ -151,7 +153,7 @@ export class SecondaryShard extends ShardComponent {
     return rank(errorText) > rank(this.#logged);
   }
 
-  *#sync(): Task<string | null> {
+  *#sync(isOffering = false): Task<string | null> {
     const node = this.node;
     const { replica, record } = node;
     const { keyspace, users } = replica.machine;
@@ -161,7 +163,11 @@ export class SecondaryShard extends ShardComponent {
     }
     if (record === null && (keyspace.size > 0 || users.revision > 0)) return NOT_EMPTY;
     if (record?.id === FIRST_SHARD) return "ERR this group is a first shard; remove its shard-id";
-    const request: SyncRequest = { group: node.report(), ...node.knownState() };
+    const request: SyncRequest = {
+      group: node.report(),
+      ...node.knownState(),
+      ...(isOffering && { offered: offeredState(replica.machine) }),
+    };
     const nodes = this.#firstNodes();
     if (nodes.length === 0) return "ERR this restored shard needs the first-shard setting";
     this.#firstAskedAtMs = Math.min(this.#firstAskedAtMs, node.ports.monotonicMs());
@@ -190,6 +196,10 @@ export class SecondaryShard extends ShardComponent {
     this.#reasons.clear();
     this.#isFirstInMinority = reply.isMinority;
     this.firstLevel = reply.level ?? LEVEL_0_4;
+    const isNewFirst = record !== null && record.map.shards[0].clusterId !== reply.first;
+    // The new first shard may come from a backup, so it gets this group's state before that is replaced.
+    if (isNewFirst && !isOffering && inheritsSharedState(this.firstLevel))
+      return yield* this.#sync(true);
     const error = yield* this.#copy(request, record, reply);
     this.#hasAsked ||= error === null;
     const excludedIndex = record?.excludedIndex;
@@ -214,8 +224,12 @@ export class SecondaryShard extends ShardComponent {
     if (Object.keys(parts).length === 0) return null;
     const knownFirst = record?.map.shards[0].clusterId ?? null;
     const { id, clusterId } = request.group;
+    const offered = request.offered &&
+      inheritsSharedState(node.replica.machine.members.level) && {
+        offered: request.offered.revisions,
+      };
     const error = errorOf(
-      yield* node.propose({ kind: "copy", id, clusterId, knownFirst, first, parts }),
+      yield* node.propose({ kind: "copy", id, clusterId, knownFirst, first, parts, ...offered }),
     );
     // The first shard waits to learn that this one has the new rule or, in a repair, which slots it holds. So sync again at once.
     const isAwaited = parts.map !== undefined || parts.settings !== undefined;

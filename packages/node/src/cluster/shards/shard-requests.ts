@@ -10,7 +10,11 @@ import { SHARED_COMMANDS } from "../../engine/commands/registry/request-slot.ts"
 import { SHARD_NAMES_MAX, type GroupReport } from "../../engine/shards/map-changes.ts";
 import { SHARDS_MAX, type ShardChange } from "../../engine/shards/slot-map.ts";
 import { isSlotRanges } from "../../engine/shards/slots.ts";
-import type { SharedParts, TargetWrite } from "../../engine/state-machine/shards/shard-writes.ts";
+import type {
+  OfferedState,
+  SharedParts,
+  TargetWrite,
+} from "../../engine/state-machine/shards/shard-writes.ts";
 
 /**
  * Sent to the first shard (shard 0), which holds the state that all shards share: the slot map, users, function libraries, index
@@ -18,6 +22,8 @@ import type { SharedParts, TargetWrite } from "../../engine/state-machine/shards
  */
 export interface SyncRequest extends KnownState {
   readonly group: GroupReport;
+  /** Sent to a first shard at feature level 13 that is new to the group, before the group copies its state. */
+  readonly offered?: OfferedState;
 }
 
 export interface KnownState {
@@ -138,7 +144,15 @@ export const isSyncRequest = guard<SyncRequest>(() => {
     owned: slots,
     status: status.optional(),
   });
-  return knownState().extend({ group });
+  const offered = z.object({
+    first: text,
+    revisions: z.object({ users: count, definitions: count, settings: z.int() }),
+    users: z.object({ revision: count, nextId: count, users: z.tuple([count, text]).array() }),
+    libraries: z.unknown().array(),
+    sharedSettings: text.array(),
+    settings: z.tuple([text, text]).array(),
+  });
+  return knownState().extend({ group, offered: offered.optional() });
 });
 
 export const isSharedChange = guard<SharedChange>(() => {

@@ -162,6 +162,9 @@ export const hasCompleteFeed: Rule = (level) => level >= LEVEL_0_5;
 /** An imported stream keeps its idempotent IDs. Before, they expired at once. */
 export const importsIdempotentIds: Rule = (level) => level >= LEVEL_0_5;
 
+/** A restored first shard takes the newer shared state of the other shards. Before, they all returned to that of its backup. */
+export const inheritsSharedState: Rule = (level) => level >= LEVEL_0_5;
+
 // Until release 0.3.0.
 
 /** A script is stopped after the steps of the former setting `lua-step-limit`. */

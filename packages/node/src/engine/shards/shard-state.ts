@@ -69,6 +69,20 @@ export interface StrictRule {
   readonly confirmed: readonly string[];
 }
 
+/** The revisions of the parts of the shared state. */
+export interface StateRevisions {
+  readonly users: number;
+  readonly definitions: number;
+  readonly settings: number;
+}
+
+/** The newest state of its predecessor that a restored first shard has seen. It has changed whatever differs from this itself. */
+export interface InheritedState {
+  readonly revisions: StateRevisions;
+  readonly users: readonly (readonly [name: string, digest: string])[];
+  readonly settings: readonly (readonly [name: string, value: string])[];
+}
+
 export interface ShardRecord {
   readonly id: number;
   /** The group's cluster ID when it joined. A group that was restored since has another one and must join again. */
@@ -98,6 +112,8 @@ export interface ShardRecord {
    * move applies meanwhile.
    */
   readonly repair?: { readonly id: string; readonly isRestored: boolean };
+  /** On a restored first shard until its repair ends, from feature level 13. */
+  readonly inherited?: InheritedState;
   readonly outgoing: OutgoingMove | null;
   readonly incoming: IncomingMove | null;
   /** While keys of other shards' slots remain to be deleted, the index of the entry that left them; else 0. */

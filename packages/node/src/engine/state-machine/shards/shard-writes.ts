@@ -3,7 +3,7 @@ import type { UserTableRecord } from "@ferrite/acl";
 import { decodeMessagePack, encodeMessagePack } from "@ferrite/storage";
 import type { SearchIndexesRecord } from "../../commands/search-indexes.ts";
 import type { GroupReport } from "../../shards/map-changes.ts";
-import type { MoveAttempt } from "../../shards/shard-state.ts";
+import type { MoveAttempt, StateRevisions } from "../../shards/shard-state.ts";
 import type { ShardChange, SlotMap } from "../../shards/slot-map.ts";
 import type { SlotRanges } from "../../shards/slots.ts";
 import { encodeInternalWrite, InternalWrite } from "../internal-writes.ts";
@@ -53,6 +53,27 @@ export interface CopyWrite {
   readonly knownFirst: string | null;
   readonly first: string;
   readonly parts: SharedParts;
+  /** From feature level 13: what this group has offered to a new first shard. The copy must not replace anything newer. */
+  readonly offered?: StateRevisions;
+}
+
+/** A further shard's copy of the shared state, which may be newer than the backup of a restored first shard. */
+export interface OfferedState {
+  /** The cluster ID of the first shard that it was copied from. */
+  readonly first: string;
+  readonly revisions: StateRevisions;
+  readonly users: UserTableRecord;
+  readonly libraries: readonly LibraryRecord[];
+  readonly searchIndexes: SearchIndexesRecord | null;
+  /** See `SlotMap.sharedSettings`. */
+  readonly sharedSettings: readonly string[];
+  readonly settings: readonly (readonly [name: string, value: string])[];
+}
+
+/** In the log of a restored first shard, from feature level 13. */
+interface InheritWrite {
+  readonly kind: "inherit";
+  readonly offered: OfferedState;
 }
 
 /**
@@ -123,6 +144,7 @@ export interface PurgeWrite {
 export type ShardWrite =
   | MapWrite
   | CopyWrite
+  | InheritWrite
   | IsolationWrite
   | SourceWrite
   | TargetWrite
@@ -141,7 +163,7 @@ export function reportAtLevel(group: GroupReport, level: number): GroupReport {
 export function encodeShardWrite(write: ShardWrite): Buffer {
   // These have their own name, because only they can change which users a node accepts.
   const name =
-    write.kind === "copy" || write.kind === "exclude"
+    write.kind === "copy" || write.kind === "inherit" || write.kind === "exclude"
       ? InternalWrite.CopyShared
       : InternalWrite.Shard;
   return encodeInternalWrite(name, [encodeMessagePack(write).toString("latin1")]);

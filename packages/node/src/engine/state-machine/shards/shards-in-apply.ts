@@ -39,6 +39,7 @@ import {
   withoutImport,
   type StepOutcome,
 } from "./moves-in-apply.ts";
+import { copiedRevisions, inherit, restoredState } from "./newer-state.ts";
 import {
   decodeShardWrite,
   reportAtLevel,
@@ -47,7 +48,12 @@ import {
   type ShardWrite,
   type IsolationWrite,
 } from "./shard-writes.ts";
-import { configuresAtOnce, hasShardRepair, sharesAllSettings } from "../../replay/level-rules.ts";
+import {
+  configuresAtOnce,
+  hasShardRepair,
+  inheritsSharedState,
+  sharesAllSettings,
+} from "../../replay/level-rules.ts";
 import type { ClusterSettings } from "../cluster-settings.ts";
 import { NODE_ONLY } from "../write-check.ts";
 import { NODE_ACTOR_ID } from "../batch.ts";
@@ -100,6 +106,14 @@ function run(machine: ReplicatedState, write: ShardWrite, index: number): StepOu
   if (isMapWrite(write)) {
     if (shards.isSecondary) return "ERR this is not the first shard";
     return watchingRule(shards, machine.settings, () => changeMap(machine, write, index));
+  }
+  if (write.kind === "inherit") {
+    const before = machine.users.all();
+    const { revision } = machine.users;
+    watchingRule(shards, machine.settings, () => inherit(machine, write.offered));
+    if (machine.users.revision !== revision)
+      machine.listener.usersChanged(usersDifference(before, machine.users, "replace"), index);
+    return 0;
   }
   if (write.kind === "confirmRule" || write.kind === "exclude" || write.kind === "readmit")
     return applyIsolationWrite(shards, write, index);
@@ -192,6 +206,8 @@ function changeMap(machine: ReplicatedState, write: MapWrite, index: number): St
     const first = reportAtLevel({ ...write.first, owned: record.owned }, members.level);
     const before = first.status === undefined ? withoutMoves(record, index) : RESTORED;
     shards.update({ ...before, clusterId: first.clusterId });
+    if (inheritsSharedState(members.level))
+      shards.update({ inherited: record.inherited ?? restoredState(machine) });
     if (hasShardRepair(members.level)) forgetConfirmedRules(shards, machine.settings);
     adoptMap(machine, maps.restoredMap(record.map, first), index);
     return 0;
@@ -250,7 +266,7 @@ function adoptMap(machine: ReplicatedState, map: SlotMap, index: number): void {
       : withClaims(map, record.id, claimsOf(shards.record!)!);
     if (claimed !== map) adoptMap(machine, claimed, index);
   } else if (entry !== undefined && record.repair !== undefined) {
-    const { repair: _repair, ...rest } = record;
+    const { repair: _repair, inherited: _inherited, ...rest } = record;
     skipLostTokens(machine);
     const idle = { outgoing: null, incoming: null, cleanupIndex: index };
     shards.restore({ ...rest, ...nextEpoch(machine), ...idle, map, owned: entry.slots });
@@ -291,6 +307,7 @@ function copy(machine: ReplicatedState, write: CopyWrite, index: number): StepOu
   const joins = record?.clusterId !== clusterId || knownFirst !== write.first;
   if (joins) {
     if (knownFirst !== write.knownFirst) return "RETRY the first shard has changed";
+    if (isAheadOfOffer(machine, write)) return "RETRY this shard has a newer state to offer";
     const refusal = joinRefusal(machine, write);
     if (refusal !== null) return refusal;
     const map = shared.map!;
@@ -331,6 +348,12 @@ function copy(machine: ReplicatedState, write: CopyWrite, index: number): StepOu
     machine.listener.usersChanged(usersDifference(before, users, "replace"), index);
   }
   return 0;
+}
+
+function isAheadOfOffer(machine: ReplicatedState, { offered }: CopyWrite): boolean {
+  if (offered === undefined) return false;
+  const { users, definitions, settings } = copiedRevisions(machine);
+  return users > offered.users || definitions > offered.definitions || settings > offered.settings;
 }
 
 function isInRepair({ members }: ReplicatedState, map: SlotMap, id: number): boolean {
