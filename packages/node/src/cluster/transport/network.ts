@@ -49,6 +49,7 @@ export class PeerNetwork
   readonly #locations = new Map<string, Location>();
   /** By name too. A member stays in CLUSTER NODES while its link is down. */
   readonly #clusterPorts = new Map<string, ClientPorts | undefined>();
+  readonly #withoutUsers = new Set<string>();
   #ownIntroduction: GossipIntroduction | null = null;
   readonly #joinListeners: ((request: JoinRequest) => void)[] = [];
   readonly #removedListeners: ((text: string) => void)[] = [];
@@ -171,6 +172,11 @@ export class PeerNetwork
   /** The cluster ports that a peer has last announced. */
   clusterPortsOf(name: string): ClientPorts | undefined {
     return this.#clusterPorts.get(name);
+  }
+
+  /** True unless the peer has announced that its configuration has no users. */
+  mayHaveInitialUsers(name: string): boolean {
+    return !this.#withoutUsers.has(name);
   }
 
   announceProbes(contact: ProbeContact): void {
@@ -364,6 +370,7 @@ export class PeerNetwork
       tlsAddress: this.options.tlsAddress,
       sentinelPorts: this.options.sentinelPorts,
       clusterPorts: this.options.clusterPorts,
+      hasInitialUsers: this.options.hasInitialUsers,
       location: this.options.location?.(),
       probes: this.#probes,
       members: this.#hintedMembers(),
@@ -435,6 +442,8 @@ export class PeerNetwork
     this.#compareHistory(hello);
     this.#clusterPorts.set(name, clusterPorts);
     this.#locations.set(name, location);
+    if (hello.hasInitialUsers === true) this.#withoutUsers.delete(name);
+    else this.#withoutUsers.add(name);
     this.#introductions.observe({ id, name }, gossip);
   }
 

@@ -43,6 +43,7 @@ export interface PeerNetworkOptions {
   readonly tlsAddress: string | null;
   readonly sentinelPorts?: ClientPorts;
   readonly clusterPorts?: ClientPorts;
+  readonly hasInitialUsers?: boolean;
   /** The current location. Call `PeerNetwork.announce` when it changes. */
   location?(): Location;
   /** The highest feature level that this release supports. */

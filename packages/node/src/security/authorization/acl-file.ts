@@ -2,6 +2,7 @@
  * This node's ACL file. ACL SAVE writes it, ACL LOAD reads it, and a new cluster takes its initial users from it.
  * The file is only a copy: the replicated state is the source of truth for a running cluster.
  */
+import { join } from "node:path";
 import { messageOf } from "../../platform/os/coded-error.ts";
 import {
   ACL_FILE_BYTES_MAX,
@@ -178,4 +179,11 @@ export class AclFile {
 /** Replies are byte strings (one character per byte), so file and user names must be encoded as UTF-8 first. */
 function wireError(text: string): string {
   return `ERR ${Buffer.from(text).toString("latin1")}`;
+}
+
+export function aclFilePath(config: {
+  readonly aclFile: string | null;
+  readonly dataDir: string;
+}): string {
+  return config.aclFile ?? join(config.dataDir, "acl.conf");
 }

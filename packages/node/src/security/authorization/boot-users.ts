@@ -14,6 +14,7 @@ import { linesOfSettings } from "./settings-users.ts";
 const RETRY_DELAY_MS = 100;
 /** The polling interval for the ACL state. It is short because clients receive LOADING in the meantime. */
 const STATE_LOOK_MS = 10;
+const FOUNDERS_NOTICE_MS = 200 * STATE_LOOK_MS;
 
 export interface BootUsersParts extends Omit<ComparisonParts, "fileUsers"> {
   readonly state: AccessState;
@@ -26,19 +27,39 @@ export interface BootUsersParts extends Omit<ComparisonParts, "fileUsers"> {
 
 /**
  * Must be awaited before the node accepts any credentials. Waits for a leader if the cluster has no users yet and this node
- * has some to propose. Resolves with whether the cluster's users came from elsewhere.
+ * has some to propose. Otherwise it waits until `awaitedFounders` is empty. Resolves with whether the cluster's users came from elsewhere.
  * @throws AccessError ACL_FILE_REFUSED or USERS_NOT_SEEDED; the reason of `signal` when it is aborted
  */
-export async function bootUsers(parts: BootUsersParts): Promise<boolean> {
+export async function bootUsers(
+  parts: BootUsersParts,
+  awaitedFounders: () => readonly string[] = () => [],
+): Promise<boolean> {
   const fileUsers = await parts.file.parse();
   await stateKnown(parts);
   const isSeeded = parts.state.users().revision === 0 && (await seedUsers(parts, fileUsers));
+  await foundersDone(parts, awaitedFounders);
   return !isSeeded && parts.state.users().revision > 0;
 }
 
 /** Waits until this node's ACL state is current. */
 async function stateKnown({ state, signal }: BootUsersParts): Promise<void> {
   while (state.credentialsRefusal() !== null) await pause(STATE_LOOK_MS, signal);
+}
+
+/** Serving any earlier would admit clients as the default user without a password. */
+async function foundersDone(
+  { logger, signal }: BootUsersParts,
+  awaited: () => readonly string[],
+): Promise<void> {
+  for (let waitedMs = 0; awaited().length > 0; waitedMs += STATE_LOOK_MS) {
+    if (waitedMs === FOUNDERS_NOTICE_MS) {
+      logger.warn(
+        { founders: awaited() },
+        "this node refuses clients until the other founders have committed their initial users; check that they run",
+      );
+    }
+    await pause(STATE_LOOK_MS, signal);
+  }
 }
 
 /** Returns whether this node's initial users were adopted. Other nodes may propose theirs concurrently. */

@@ -31,6 +31,7 @@ import {
 import { foundingRefusal, noteFounded } from "../identity/founded-file.ts";
 import type { HistoryFile } from "../identity/history-file.ts";
 import { refuseSuperseded } from "../identity/promotion-files.ts";
+import { aclFilePath } from "../../../security/authorization/acl-file.ts";
 import { attachShardLinks } from "../../../cluster/shards/links/tls-shard-links.ts";
 import type { FileSystem } from "@ferrite/storage";
 import type { Logger } from "pino";
@@ -121,6 +122,10 @@ export async function joinCluster(node: LocalNode, hooks: JoinHooks): Promise<Cl
       tlsAddress: tlsAddressOf(config),
       sentinelPorts: { plain: config.sentinelPort, tls: config.sentinelTlsPort },
       clusterPorts: { plain: config.clusterClientPort, tls: config.clusterClientTlsPort },
+      hasInitialUsers:
+        config.requirepass !== "" ||
+        (config.firstUsers ?? []).length > 0 ||
+        fileSystem.exists(aclFilePath(config)),
       location: () => ({
         region: settings.current().region,
         zone: settings.current().availabilityZone,

@@ -1,5 +1,4 @@
 /** Assembles authentication and authorization on top of the replicated users, and applies changes of their settings. */
-import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { AclFileUser, PasswordWork, User, UsersChange } from "@ferrite/acl";
 import { createAccess, type Access } from "../../../security/authorization/create-access.ts";
@@ -17,7 +16,7 @@ import {
 import { reportDifferences } from "../../../security/authorization/compare-users.ts";
 import type { ConfiguredUsersPort } from "../configured-settings.ts";
 import { AppliedConfigFile, type AppliedConfig } from "../identity/applied-config-file.ts";
-import { AclFile } from "../../../security/authorization/acl-file.ts";
+import { AclFile, aclFilePath } from "../../../security/authorization/acl-file.ts";
 import { fileSealing } from "../../../security/authorization/file-sealing.ts";
 import { recordsOfApplied } from "../../../security/authorization/users-records.ts";
 import { RecoveryService } from "../../../security/user-recovery/recovery-service.ts";
@@ -103,7 +102,7 @@ export class NodeAccess {
     this.#catalogue = commandCatalogue(table);
     this.#passwords = hasher.work(() => view.logicalNowMs());
     this.file = new AclFile({
-      path: config().aclFile ?? join(config().dataDir, "acl.conf"),
+      path: aclFilePath(config()),
       catalogue: this.#catalogue,
       users: () => view.access.users(),
       passwords: this.#passwords,
@@ -187,7 +186,7 @@ export class NodeAccess {
       signal,
     };
     try {
-      const mayDiffer = await bootUsers(parts);
+      const mayDiffer = await bootUsers(parts, () => this.#awaitedFounders());
       const last = this.applied.current;
       const fileUsers = await this.file.parse();
       // Without `aclfile`, the file is only the copy that ACL SAVE has made.
@@ -213,6 +212,16 @@ export class NodeAccess {
     this.#earlyLogins.end();
     this.#warnIfNoAdministrator();
     await this.#applyNewCommandsPolicy();
+  }
+
+  /** The founders that may still propose a new cluster's users. A node commits the first settings only after its users. */
+  #awaitedFounders(): readonly string[] {
+    const { replica, links } = this.#node;
+    const { settings, keyspace, users } = replica.machine;
+    if (users.revision > 0 || settings.revision > 0 || keyspace.size > 0) return [];
+    return links.genesis.members
+      .map(({ name }) => name)
+      .filter((name) => name !== links.self.name && links.network.mayHaveInitialUsers(name));
   }
 
   #noteFileUsers(fileUsers: readonly AclFileUser[]): void {

@@ -134,6 +134,8 @@ const helloSchema = z
     sentinelPorts: clientPortsSchema.optional(),
     /** Absent in versions without cluster ports. */
     clusterPorts: clientPortsSchema.optional(),
+    /** Whether the node's configuration has users for a new cluster. Absent in release 0.4.0. */
+    hasInitialUsers: z.boolean().optional(),
     /** Absent in versions without regions. */
     location: z.object({ region: locationName, zone: locationName }).optional(),
     /** The node's probe datagram endpoint, or null. A node that has one supports the probe key frame. */
