@@ -24,6 +24,12 @@ variable "founders" {
   default     = 3
 }
 
+variable "founded_shards" {
+  description = "Number of shards that have formed. Set it after the first run, so that they never form an empty cluster on new machines."
+  type        = number
+  default     = 0
+}
+
 variable "region" {
   description = "The nodes' `region` setting, for a standby. It also fixes the peer ports. It does not select the Nomad region."
   type        = string
@@ -194,6 +200,11 @@ job "ferrite" {
         delay_function = "exponential"
         max_delay      = "5m"
         unlimited      = true
+      }
+
+      # Holds the `founded-file`, which a replacement on the same machine inherits.
+      ephemeral_disk {
+        sticky = true
       }
 
       volume "data" {
@@ -401,7 +412,8 @@ job "ferrite" {
             peer-port {{ env "NOMAD_PORT_peer" }}
             gossip-port {{ env "NOMAD_PORT_gossip" }}
             seeds-file {{ env "NOMAD_TASK_DIR" }}/seeds
-            ${local.seeds[shard.key] == "" ? "expected-members ${var.founders}" : "seeds ${local.seeds[shard.key]}"}
+            ${local.seeds[shard.key] != "" ? "seeds ${local.seeds[shard.key]}" : shard.key < var.founded_shards ? "" : "expected-members ${var.founders}"}
+            founded-file {{ env "NOMAD_ALLOC_DIR" }}/data/founded
             member-join auto${shard.key > 0 ? "\nshard-id ${shard.key}\nfirst-shard-file {{ env \"NOMAD_TASK_DIR\" }}/first-shard" : var.shards > 1 ? "\nshards ${var.shards}" : ""}
             cluster-token {{ env "NOMAD_NAMESPACE" }}/{{ env "NOMAD_JOB_NAME" }}
 

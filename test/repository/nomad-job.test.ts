@@ -60,6 +60,7 @@ function filledIn(template: string, values: Readonly<Record<string, string>>): s
 
 const TASK_ENVIRONMENT: Readonly<Record<string, string>> = {
   NOMAD_ALLOC_INDEX: "1",
+  NOMAD_ALLOC_DIR: "/alloc",
   NOMAD_NAMESPACE: "default",
   NOMAD_JOB_NAME: "ferrite",
   NOMAD_SECRETS_DIR: "/secrets",
@@ -185,6 +186,20 @@ describe.skipIf(nomad === null)("The Nomad job", () => {
     expect(textOf(1, "/first-shard")).toContain("ferrite-west-{{ . }}=");
     await expect(groupsOf(...standby, 'seeds=["10.9.0.1:16380"]')).rejects.toThrow("Invalid index");
     await expect(groupsOf("node_prefix=west")).rejects.toThrow("must start with ferrite-");
+  });
+
+  it("keeps the founded-file outside the volume, and lets only the shards beyond founded_shards form a cluster", async () => {
+    const groups = await groupsOf("shards=2", "founded_shards=1");
+    expect(groups).toMatchObject([0, 1].map(() => ({ EphemeralDisk: { Sticky: true } })));
+    const configs = groups.map(({ Tasks: [{ Templates }] }) => {
+      const template = Templates.find(({ DestPath }) => DestPath.endsWith("/ferrite.conf"));
+      const content = filledIn(template!.EmbeddedTmpl, TASK_ENVIRONMENT);
+      const host = { hostname: "n", workingDirectory: "/", isTerminal: false };
+      return parseConfig({ file: { path: "ferrite.conf", content } }, host).config;
+    });
+    expect(configs).toMatchObject(
+      [null, 3].map((expectedMembers) => ({ expectedMembers, foundedFile: "/alloc/data/founded" })),
+    );
   });
 
   it("gives the nodes of a region a fixed peer port", async () => {

@@ -23,7 +23,7 @@ join: ""
 otherRegions: []
 
 auth:
-  # Secret with `password` (of the default user) and `join-token`. If empty, one is generated and kept.
+  # Secret with `password` (of the default user) and `join-token`. If empty, one is generated and kept. `helm template` and Argo CD require it.
   existingSecret: ""
   # Secret with `users.acl`, the users of the cluster. They replace the password.
   aclSecret: ""
@@ -90,8 +90,8 @@ clusterDomain: cluster.local
 
 service:
   type: ClusterIP
-  # ClientIP sends all connections from a pod to one node; None spreads them. If empty: ClientIP for ClusterIP, else None.
-  sessionAffinity: ""
+  # ClientIP sends all connections from a pod to one node; None spreads them.
+  sessionAffinity: None
   annotations: {}
 
 networkPolicy:

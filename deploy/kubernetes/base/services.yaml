@@ -3,9 +3,7 @@ apiVersion: v1
 kind: Service
 metadata: { name: ferrite }
 spec:
-  # All connections from one pod go to the same node.
-  sessionAffinity: ClientIP
-  sessionAffinityConfig: { clientIP: { timeoutSeconds: 86400 } }
+  sessionAffinity: None
   selector: { app.kubernetes.io/name: ferrite, app.kubernetes.io/instance: ferrite }
   ports:
     - { name: redis, port: 6379, targetPort: redis }

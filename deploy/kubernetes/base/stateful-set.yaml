@@ -53,6 +53,8 @@ spec:
             - { name: FERRITE_SEEDS, value: "ferrite-nodes:16379" }
             # The number of founding members. Do not change it when the cluster grows.
             - { name: FERRITE_EXPECTED_MEMBERS, value: "3" }
+            # Once the ConfigMap has this key, nodes with empty volumes never form a new cluster.
+            - { name: FERRITE_FOUNDED_FILE, value: /etc/ferrite/founded/founded }
             - { name: FERRITE_CLUSTER_TOKEN, value: ferrite }
             # Nodes with this token join without an invitation, so raising replicas grows the cluster.
             - name: FERRITE_JOIN_TOKEN
@@ -108,9 +110,12 @@ spec:
             - { name: data, mountPath: /data }
             # Mount the directory rather than single files, so that the kubelet updates it when the Secret changes.
             - { name: tls, mountPath: /etc/ferrite/tls, readOnly: true }
+            - { name: founded, mountPath: /etc/ferrite/founded, readOnly: true }
       volumes:
         - name: tls
           secret: { secretName: ferrite-tls, defaultMode: 0440 }
+        - name: founded
+          configMap: { name: ferrite-founded, optional: true }
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:

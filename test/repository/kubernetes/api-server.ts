@@ -67,6 +67,21 @@ export class ApiServer {
     await promisify(execFile)("helm", ["--kubeconfig", join(this.#folder, "kubeconfig"), ...args]);
   }
 
+  /** The variables with which a program in a pod would reach this server as the service account. */
+  async environmentOf(namespace: string, account: string): Promise<Record<string, string>> {
+    const tokenFile = join(this.#folder, `${namespace}.${account}.token`);
+    writeFileSync(tokenFile, await this.#kubectl("create", "token", account, "-n", namespace), {
+      mode: 0o600,
+    });
+    const { hostname, port } = new URL(this.#url);
+    return {
+      KUBERNETES_SERVICE_HOST: hostname,
+      KUBERNETES_SERVICE_PORT: port,
+      TOKEN_FILE: tokenFile,
+      NODE_EXTRA_CA_CERTS: join(this.#folder, "api/apiserver.crt"),
+    };
+  }
+
   /** Calls the API directly, because polling with kubectl is expensive. Rejects unless the call succeeds. */
   async call<T>(method: string, path: string, body?: object): Promise<T> {
     const headers = {

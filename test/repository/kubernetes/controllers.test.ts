@@ -2,8 +2,10 @@
  * Tests the Helm chart with the real StatefulSet controller and scheduler. No kubelet runs, so the tests set the readiness of pods
  * themselves.
  */
-import { execFileSync } from "node:child_process";
+import { execFile, execFileSync } from "node:child_process";
 import { join } from "node:path";
+import { setTimeout as pause } from "node:timers/promises";
+import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, test, vi } from "vitest";
 import { PlantedTree } from "../planted-tree.ts";
 import { ApiServer } from "./api-server.ts";
@@ -240,6 +242,44 @@ describe.skipIf(canNotRun)("On a real Kubernetes control plane,", () => {
     await release.install(ROOT, "updateStrategy=OnDelete", "region=east", "join=ferrite");
     await expect(release.upgrade("join=")).rejects.toThrow("keep join=ferrite");
     await release.upgrade("image.tag=new");
+  });
+
+  test("a release records that its cluster exists once a pod is ready, and keeps that and its password until it is uninstalled", async () => {
+    const helm = (...words: string[]) => server.helm(...words, "-n", "founded");
+    const chart = [
+      "ferrite",
+      join(ROOT, CHART),
+      "--set",
+      "tls.existingSecret=tls,updateStrategy=OnDelete",
+    ];
+    const dataOf = async (path: string): Promise<unknown> =>
+      (await server.call<{ data?: unknown }>("GET", `/api/v1/namespaces/founded/${path}`)).data;
+    await helm("install", ...chart, "--create-namespace");
+    const secret = await dataOf("secrets/ferrite-auth");
+    expect(secret).toHaveProperty("password");
+
+    type Container = { command: string[]; args: string[] };
+    const { items } = await server.call<{
+      items: { spec: { template: { spec: { containers: Container[] } } } }[];
+    }>("GET", "/apis/batch/v1/namespaces/founded/jobs");
+    const [{ command, args }] = items[0].spec.template.spec.containers;
+    const env = await server.environmentOf("founded", "ferrite-founded");
+    const job = promisify(execFile)(process.execPath, [...command.slice(1), ...args], {
+      env,
+      timeout: WAIT.timeout,
+    });
+    // The job asks every two seconds, and must change nothing while no pod is ready.
+    await pause(3000);
+    expect(await dataOf("configmaps/ferrite-founded")).toBeUndefined();
+    await new Release("founded").setReady(0);
+    expect((await job).stderr).toBe("");
+
+    await helm("upgrade", ...chart, "--set", "image.tag=new");
+    await helm("rollback", "ferrite");
+    expect(await dataOf("configmaps/ferrite-founded")).toEqual({ founded: "yes" });
+    expect(await dataOf("secrets/ferrite-auth")).toEqual(secret);
+    await helm("uninstall", "ferrite");
+    await expect(dataOf("configmaps/ferrite-founded")).rejects.toThrow("not found");
   });
 
   const oneMachine = { nodeSelector: { "kubernetes.io/hostname": "large" } };

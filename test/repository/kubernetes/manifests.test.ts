@@ -116,7 +116,15 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
   ])("are the same from Kustomize and from Helm: %s", (folder, values) => {
     const fromFolder = comparable(renderFolder(folder));
     expect(Object.keys(fromFolder).length).toBeGreaterThan(7);
-    expect(comparable(renderChart(...values).map(withoutReleaseScope))).toEqual(fromFolder);
+    // Kustomize cannot rename a Job when its image changes, so its users record the founding themselves.
+    const chart = renderChart(...values).filter(
+      ({ metadata }) => metadata.labels?.["app.kubernetes.io/component"] !== "founded",
+    );
+    expect(comparable(chart.map(withoutReleaseScope))).toEqual(fromFolder);
+  });
+
+  test("are the same at every rendering, so that Argo CD changes no secret", () => {
+    expect(renderChart("shards=2")).toEqual(renderChart("shards=2"));
   });
 
   test("put monitoring.labels on the objects that Prometheus selects", () => {
@@ -145,7 +153,12 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
     const chart = join(import.meta.dirname, "../../../deploy/helm/ferrite");
     const version = `1.0.0+${"a".repeat(48)}.1`;
     execFileSync("helm", ["package", chart, "--version", version, "-d", root], { stdio: "pipe" });
-    const text = execFileSync("helm", ["template", join(root, `ferrite-${version}.tgz`)]);
+    const text = execFileSync("helm", [
+      "template",
+      join(root, `ferrite-${version}.tgz`),
+      "--set",
+      ...STANDARD,
+    ]);
     expect(text.toString()).toMatch(/helm\.sh\/chart: ferrite-1\.0\.0_a{48}\n/);
   });
 
@@ -292,9 +305,9 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
   });
 
   test.each([
-    { values: [], affinity: "ClientIP" },
-    { values: ["service.sessionAffinity=null"], affinity: "ClientIP" },
-    { values: ["service.sessionAffinity=None"], affinity: "None" },
+    { values: [], affinity: "None" },
+    { values: ["service.sessionAffinity=null"], affinity: "None" },
+    { values: ["service.sessionAffinity=ClientIP"], affinity: "ClientIP" },
     { values: ["service.type=LoadBalancer"], affinity: "None" },
     { values: ["service.type=NodePort", "service.sessionAffinity=ClientIP"], affinity: "ClientIP" },
   ])("set the Service's affinity to $affinity with $values", ({ values, affinity }) => {
@@ -340,7 +353,8 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
     [`${OTHER_REGION},otherRegions[0].cidr=all,region=east,join=ferrite`, "cidr"],
     ["join=ferrite", "join needs region"],
     ["join=shop,region=west,auth.existingSecret=auth", "password and CA"],
-    ["join=shop,region=west,tls.existingSecret=tls", "password and CA"],
+    ["join=shop,region=west,tls.existingSecret=tls,auth.existingSecret=", "password and CA"],
+    ["auth.existingSecret=", "every rendering would generate a new password"],
     ["maxdisk=plenty", "maxdisk"],
     ["maxdisk=5gb", "maxdisk 5gb needs a storage.size of at least 11Gi, but it is 10Gi"],
     ["maxdisk=5gb,storage.size=11G", "at least 11Gi"],
@@ -465,7 +479,7 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
 
     test.each([
       ["the chart", () => renderChart(...COMPLETE)],
-      ["the chart with its generated Secrets", () => renderChart("service.type=LoadBalancer")],
+      ["the chart with a load balancer", () => renderChart("service.type=LoadBalancer")],
       ["the chart with overridden settings", () => renderChart(...OWN_SETTINGS)],
       ["the chart without resources", () => renderChart("resources=null")],
       ["the chart with shards", () => renderChart(...STANDARD, "shards=3")],
@@ -492,6 +506,11 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
       );
       expect(await server.dryRunApply(backupPodOf(renderChart(...COMPLETE)))).toBe(
         "pod/backup serverside-applied (server dry run)",
+      );
+      const job = renderChart().find(({ kind }) => kind === "Job")!;
+      const { template } = job.spec as { template: Manifest };
+      expect(await server.dryRunApply({ ...pod, spec: template.spec })).toBe(
+        "pod/ferrite-0 serverside-applied (server dry run)",
       );
       const asRoot = { ...pod, spec: { ...pod.spec, securityContext: { runAsUser: 0 } } };
       expect(await server.dryRunApply(asRoot)).toContain('violates PodSecurity "restricted');

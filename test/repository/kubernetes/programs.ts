@@ -31,13 +31,16 @@ function manifestsIn(text: string): readonly Manifest[] {
     .filter((manifest) => manifest !== null);
 }
 
-/** @param values each in the form `name=value` */
+/** @param values each in the form `name=value`. `auth.existingSecret` has a default, because rendering requires it. */
 export function renderChart(...values: readonly string[]): readonly Manifest[] {
   return renderRelease("ferrite", ...values);
 }
 
 export function renderRelease(name: string, ...values: readonly string[]): readonly Manifest[] {
-  const flags = values.flatMap((value) => ["--set", value]);
+  const flags = ["auth.existingSecret=ferrite-auth", ...values].flatMap((value) => [
+    "--set",
+    value,
+  ]);
   const release = [name, "deploy/helm/ferrite", "--namespace", "ferrite"];
   return manifestsIn(print("helm", ["template", ...release, ...flags]));
 }

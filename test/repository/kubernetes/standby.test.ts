@@ -63,6 +63,7 @@ test.skipIf(canNotRun)(
             ),
             FERRITE_CLIENT_ANNOUNCE: `127.0.0.1:${portOf(name, "PORT")}`,
             FERRITE_DIR: join(directory, "data", name),
+            FERRITE_FOUNDED_FILE: join(directory, `${name}.founded`),
             FERRITE_TLS_CERT_FILE: certFile,
             FERRITE_TLS_KEY_FILE: keyFile,
             FERRITE_TLS_CA_CERT_FILE: caFile,

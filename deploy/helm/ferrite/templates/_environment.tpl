@@ -8,6 +8,7 @@
 {{- if not .Values.join }}
 - { name: FERRITE_EXPECTED_MEMBERS, value: {{ .Values.foundingMembers | quote }} }
 {{- end }}
+- { name: FERRITE_FOUNDED_FILE, value: /etc/ferrite/founded/founded }
 - { name: FERRITE_CLUSTER_TOKEN, value: {{ .Values.join | default $name | quote }} }
 {{- with .Values.region }}
 - { name: FERRITE_REGION, value: {{ quote . }} }

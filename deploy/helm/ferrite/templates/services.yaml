@@ -18,8 +18,7 @@ spec:
   {{- if and (ne .Values.service.type "ClusterIP") (not $id) }}
   type: {{ .Values.service.type }}
   {{- end }}
-  {{- /* Some load balancers do not support session affinity. */}}
-  {{- $affinity := .Values.service.sessionAffinity | default (ternary "ClientIP" "None" (eq .Values.service.type "ClusterIP")) }}
+  {{- $affinity := .Values.service.sessionAffinity | default "None" }}
   sessionAffinity: {{ $affinity }}
   {{- if eq $affinity "ClientIP" }}
   sessionAffinityConfig: { clientIP: { timeoutSeconds: 86400 } }

@@ -124,6 +124,7 @@ spec:
             - { name: data, mountPath: /data }
             # Mount directories rather than single files, so that the kubelet updates them when a Secret changes.
             - { name: tls, mountPath: /etc/ferrite/tls, readOnly: true }
+            - { name: founded, mountPath: /etc/ferrite/founded, readOnly: true }
             {{- if .Values.auth.aclSecret }}
             - { name: acl, mountPath: /etc/ferrite/acl, readOnly: true }
             {{- end }}
@@ -136,6 +137,8 @@ spec:
       volumes:
         - name: tls
           secret: { secretName: {{ include "ferrite.shardTlsSecret" . }}, defaultMode: 0440 }
+        - name: founded
+          configMap: { name: {{ $name }}-founded, optional: true }
         {{- with .Values.auth.aclSecret }}
         - name: acl
           secret: { secretName: {{ . }}, defaultMode: 0440 }
