@@ -68,6 +68,9 @@ importers:
       fastify:
         specifier: 5.12.10
         version: 5.12.10
+      hash-wasm:
+        specifier: 4.13.0
+        version: 4.13.0
       libp2p:
         specifier: 2.10.0
         version: 2.10.0
@@ -143,6 +146,9 @@ importers:
       commander:
         specifier: 15.1.0
         version: 15.1.0
+      hash-wasm:
+        specifier: 4.13.0
+        version: 4.13.0
       pino:
         specifier: 10.4.0
         version: 10.4.0
@@ -2205,6 +2211,9 @@ packages:
   has-tostringtag@1.0.2:
     resolution: {integrity: sha512-NqADB8VjPFLM2V0VvHUewwwsw0ZWBaIdgo+ieHtK3hasLz4qeCRjYcqfB6AQrBggRKppKF8L52/VqdVsO47Dlw==}
     engines: {node: '>= 0.4'}
+
+  hash-wasm@4.13.0:
+    resolution: {integrity: sha512-GrWl7wsV46fKIXQZB5ebskLZLAmKL6d9RS0fspCxDeQyjoNu1AfTJTMLPOJyfzaQm0ldFiwFN21/w+sE/kgEFQ==}
 
   hashlru@2.3.0:
     resolution: {integrity: sha512-0cMsjjIC8I+D3M44pOQdsy0OHXGLVz6Z0beRuufhKa0KfaD2wGwAev6jILzXsd3/vpnNQJmWyZtIILqM1N+n5A==}
@@ -5296,6 +5305,8 @@ snapshots:
   has-tostringtag@1.0.2:
     dependencies:
       has-symbols: 1.1.0
+
+  hash-wasm@4.13.0: {}
 
   hashlru@2.3.0: {}
 

@@ -49,14 +49,14 @@ describe.skipIf(missingRedisOrValkey() !== null)("the source of a cutover", () =
     expect(readFileSync(path, "utf8")).not.toContain("1000000");
   });
 
-  test("refuses writes without a configuration file too, but the exit status is 2", async () => {
+  test("refuses writes without a configuration file too, with a warning about a restart", async () => {
     const [[port], { to }] = await Promise.all([freePorts(1), startTarget()]);
     const redis = await startRedis(port, null, ["--repl-diskless-sync-delay", "0"]);
     onTestFinished(() => redis.stop());
     const source = new Server(port);
     const { code, errors } = await runImport("--from", source.url, ...to, "--cutover");
     expect([code, errors]).toEqual([
-      2,
+      0,
       expect.stringContaining("accepts writes again if it restarts"),
     ]);
     await expect(source.call("SET", "order", "paid")).rejects.toThrow("NOREPLICAS");

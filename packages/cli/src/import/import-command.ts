@@ -34,7 +34,7 @@ interface ImportFlags extends ConnectionFlags, SourceFlags {
   readonly names: number;
 }
 
-/** The import succeeded, but something other than expired keys was left out, or the source may accept writes again. */
+/** The import succeeded, but something other than expired keys was left out, or the source could only be paused. */
 const INCOMPLETE_EXIT_CODE = 2;
 const DIFFERENT_EXIT_CODE = 3;
 const PAUSE_MS_DEFAULT = 60_000;
@@ -56,8 +56,8 @@ removed. It then refuses writes until you run the command that is printed. If th
 
 Any node of a sharded cluster can be named; each key goes to its shard. Keys in databases other than 0 are refused.
 
-The exit status is 0 if all unexpired keys were imported, 2 if some were left out (they are counted and listed) or a
-restart would make the source of a cutover accept writes, 3 if a comparison found differences or a write slipped through
+The exit status is 0 if all unexpired keys were imported, 2 if some were left out (they are counted and listed) or the
+source of a cutover cannot be made to refuse writes, 3 if a comparison found differences or a write slipped through
 a cutover, and 1 if the import failed. The import of an RDB file can be repeated, because an equal key is not a conflict.
 Empty the cluster before you repeat another import.
 

@@ -29,7 +29,7 @@ const DRAIN_TIMEOUT_MS = 10_000;
 const SLIPPED_KEYS_MAX = 100_000;
 const ADDRESSES_SHOWN = 3;
 
-/** "temporary" means that a server of the source accepts writes again if it restarts. */
+/** "temporary" means that a server of the source is only paused, so its waiting writes run if the pause ends. */
 export type HoldOutcome = "clean" | "temporary" | "slipped";
 
 /** The writes that the source has accepted since it was paused. */
@@ -123,7 +123,7 @@ export class SourceHold {
       );
     }
     if (this.slipped.count > 0) return "slipped";
-    return fences.every(({ problem }) => problem === null) ? "clean" : "temporary";
+    return fences.every(({ isRefusing }) => isRefusing) ? "clean" : "temporary";
   }
 
   /** Makes every running server refuse writes, and reads those that it has accepted until then. */
