@@ -1,5 +1,6 @@
 /** Checks a node's services: encryption keys, audit sinks, the semantic cache, Sentinel and cluster clients, read consistency and leases. */
 import type { CheckResult } from "../../server/commands/checkup-view.ts";
+import { clusterPortsText } from "../../server/monitoring/misdirected-clients.ts";
 import { toSet, type CheckedNode } from "./checked-node.ts";
 import { error, good, manual, unknown, warning } from "./results.ts";
 
@@ -57,13 +58,15 @@ function clusterClientCheck(node: CheckedNode): CheckResult | null {
     port === null
       ? toSet(node, "clusterClientTlsPort", "7380")
       : toSet(node, "clusterClientPort", "7379");
-  const hasPort = (clusterClientPort ?? clusterClientTlsPort) !== null;
+  const ports = clusterPortsText({ plain: clusterClientPort, tls: clusterClientTlsPort });
   return warning("cluster-clients", {
     symptom: `a Redis Cluster client at ${address} was recently refused on a standalone port`,
     cause:
-      "an unsharded node serves such clients on cluster-client-port and cluster-client-tls-port; " +
-      "point the client at that port of each node",
-    command: hasPort ? "redis-cli config get 'cluster-client-*'" : suggestion,
+      ports === null
+        ? "an unsharded node serves such clients only on cluster-client-port and cluster-client-tls-port; " +
+          "set one on each node and point the client at it"
+        : `point the client at the cluster port of each node, which on this node is ${ports}`,
+    command: ports === null ? suggestion : "redis-cli config get 'cluster-client-*'",
   });
 }
 

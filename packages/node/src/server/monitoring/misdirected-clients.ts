@@ -2,6 +2,7 @@
  * Notices cluster clients on a standalone port. Other libraries ask for the topology too, to find out what kind of server this is,
  * and then go on to use it. A cluster client repeats the request, or closes the connection.
  */
+import type { ClientPorts } from "../../cluster/transport/codec/hello.ts";
 import { LogLimiter } from "../../platform/logging/log-limiter.ts";
 import type { ServerLogger } from "../../platform/logging/server-logger.ts";
 import type { ClientView } from "../../security/client/client-view.ts";
@@ -22,14 +23,22 @@ interface Refusal {
   readonly atMs: number;
 }
 
+/** Such as `7379, or 7380 with TLS`. Null if the node has no cluster port. */
+export function clusterPortsText({ plain, tls }: ClientPorts): string | null {
+  const ports = [...(plain === null ? [] : [plain]), ...(tls === null ? [] : [`${tls} with TLS`])];
+  return ports.length === 0 ? null : ports.join(", or ");
+}
+
 export class MisdirectedClients {
   readonly #logger: ServerLogger;
   readonly #nowMs: () => number;
+  readonly #clusterPorts: () => ClientPorts;
   readonly #refusals = new WeakMap<ClientView, Refusal>();
   readonly #limiter = new LogLimiter(MISDIRECTED_REPORT_MS);
   #latest: { readonly address: string; readonly atMs: number } | null = null;
 
-  constructor(logger: ServerLogger, nowMs: () => number) {
+  constructor(logger: ServerLogger, nowMs: () => number, clusterPorts: () => ClientPorts) {
+    this.#clusterPorts = clusterPorts;
     this.#logger = logger;
     this.#nowMs = nowMs;
   }
@@ -63,10 +72,14 @@ export class MisdirectedClients {
     this.#latest = { address, atMs };
     const passed = this.#limiter.pass("", atMs);
     if (passed === null) return;
+    const ports = clusterPortsText(this.#clusterPorts());
+    const advice =
+      ports === null
+        ? "set cluster-client-port or cluster-client-tls-port on every node and point the client at those ports"
+        : `point the client at the cluster port of each node, which on this node is ${ports}`;
     this.#logger.warn(
       { address, localAddress, ...passed },
-      "a Redis Cluster client was refused on a standalone port; set cluster-client-port or " +
-        "cluster-client-tls-port on every node and point the client at those ports",
+      `a Redis Cluster client was refused on a standalone port; ${advice}`,
     );
   }
 }

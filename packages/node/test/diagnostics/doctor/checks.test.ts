@@ -42,6 +42,11 @@ it("the doctor names a cluster client that was refused on a standalone port, and
   expect(serviceChecks(running()).map(({ check }) => check)).not.toContain("cluster-clients");
 });
 
+it("the doctor names the cluster port that a refused cluster client should use", () => {
+  const node = running({ "cluster-client-port": "7001" }, { misdirectedClient: "10.0.0.7:50000" });
+  expect(found(serviceChecks(node), "cluster-clients").cause).toMatch(/on this node is 7001$/);
+});
+
 function found(results: readonly CheckResult[], check: string): CheckResult {
   const result = results.find((each) => each.check === check);
   if (result === undefined) throw new Error(`nothing was said of ${check}`);

@@ -148,6 +148,13 @@ describe("a client that asks a standalone port for the topology", () => {
     expect(test.warnings).toHaveLength(2);
   });
 
+  it("is reported with the node's cluster port, if it has one", async () => {
+    const test = await startTestServer();
+    test.change({ clusterClientPort: 7001, clusterClientTlsPort: 7002 });
+    await visit(test, "CLUSTER SLOTS");
+    expect(test.warnings).toEqual([expect.stringMatching(/this node is 7001, or 7002 with TLS/)]);
+  });
+
   it.each([
     ["CLUSTER INFO", 0],
     ["CLUSTER SLOTS,CLUSTER NODES,GET a", 0],

@@ -325,7 +325,11 @@ export abstract class ConnectionHost implements ServerView {
     this.tcpPort = options.config.port ?? options.config.tlsPort ?? 0;
 
     this.#peerClusterPorts = options.peerClusterPorts;
-    this.misdirectedClients = new MisdirectedClients(this.logger, () => this.nowMs());
+    this.misdirectedClients = new MisdirectedClients(
+      this.logger,
+      () => this.nowMs(),
+      () => this.clusterPortsOf(),
+    );
     const { sentinelPortOf = () => null } = options;
     this.sentinel = new Sentinel(this, sentinelPortOf, () => this.closeSockets());
     this.audited = new Set([
