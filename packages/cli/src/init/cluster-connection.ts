@@ -4,7 +4,12 @@ import { isThere } from "@ferrite/node/text-files";
 import type { Command } from "commander";
 import { KEY_MODE, replaceFile } from "../certs/certificate-files.ts";
 import { newLayout } from "../certs/directory-layout.ts";
-import { parseLocation, type ConnectionFlags } from "../connection/connection-options.ts";
+import {
+  parseLocation,
+  PORT_DEFAULT,
+  resolveFlags,
+  type ConnectionFlags,
+} from "../connection/connection-options.ts";
 import { openSession } from "../connection/operator-login.ts";
 import type { World } from "../world.ts";
 import { readPlan, type Machine } from "./cluster-plan.ts";
@@ -22,11 +27,19 @@ export async function useClusterFolder(command: Command, world: World): Promise<
     if (!isGiven(name)) command.setOptionValueWithSource(name, value, "config");
   };
   const connects = command.options.some((option) => option.attributeName() === "cacert");
-  if (!connects || ["port", "unixsocket", "config"].some(isGiven)) return false;
+  if (!connects || ["unixsocket", "config"].some(isGiven)) return false;
   const { machines } = await readPlan(world.workingDirectory);
-  const { host, user, port } = parseLocation(command.opts<ConnectionFlags>().host);
+  const given = command.opts<ConnectionFlags>();
+  const { host, user, port: portOfHost } = parseLocation(given.host);
+  const port = portOfHost === null && !isGiven("port") ? null : resolveFlags(given).port;
   const named = machines.find(({ name, address }) => host === name || host === address);
-  if (isGiven("host") && (named === undefined || port !== null)) return false;
+  if (isGiven("host") && named === undefined) return false;
+  if (port !== null) {
+    // A port alone means a server on this machine. The folder's login is also not for a plaintext port.
+    if (!isGiven("host") || port === PORT_DEFAULT || given.host.startsWith("redis://"))
+      return false;
+    command.setOptionValueWithSource("port", port, "cli");
+  }
 
   const layout = newLayout(CLIENT_AUTHORITY, "folders");
   if (!isGiven("insecure")) set("cacert", layout.authority.certFile);

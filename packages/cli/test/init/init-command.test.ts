@@ -243,4 +243,15 @@ describe("a CLI command that runs in the folder created by ferrite init", () => 
     expect(await optionsOf("--host", "10.9.9.9")).toBeNull();
     expect(await optionsOf("--port", "6379")).toBeNull();
   });
+
+  it("keeps the machine names and the login for another TLS port of a machine", async () => {
+    await init(...THREE);
+    const expected = { host: "10.0.0.2", port: 7380, user: "admin", cacert: "certs/ca.pem" };
+    for (const words of ["b --port 7380", "10.0.0.2 --port 7380", "b:7380", "rediss://b:7380"])
+      expect(await optionsOf("--host", ...words.split(" ")), words).toMatchObject(expected);
+    for (const words of ["10.9.9.9 --port 7380", "10.9.9.9:7380", "b:6379", "redis://b:7379"])
+      expect(await optionsOf("--host", ...words.split(" ")), words).toBeNull();
+    expect(await optionsOf("--port", "7380")).toBeNull();
+    await expect(optionsOf("--host", "b:7380", "--port", "1")).rejects.toThrow("is not the port");
+  });
 });
