@@ -96,7 +96,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "packages/cli/test/dev/{run-cluster,drill-control}",
     "packages/node/test/cluster/gossip/gossip-service",
     "test/e2e/{archive-partition,backup,cold-backups,disk-corruption,disk-full,disk-stall,drills,membership}",
-    "test/e2e/{edited-configuration,older-copy}",
+    "test/e2e/{doctor,edited-configuration,older-copy}",
     "test/compat/migration/complete-copies",
     "test/{e2e/tiering/value-repair,security/at-rest/refusals,compat/migration/cutover}",
     "test/e2e/{bench-leader,planned-stop,refusals,restarts,state-check,embedding/cluster}",

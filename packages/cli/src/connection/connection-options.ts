@@ -87,7 +87,7 @@ function warnInsecure(world: World): void {
 }
 
 /**
- * Each member announces one address, which is its plaintext port unless `client-announce` says otherwise. With TLS,
+ * Each member announces one address: its plaintext port, or its TLS port if only that is open on `node-address`. With TLS,
  * this assumes that every member's TLS port has the same offset from the announced port as on the first node. Returns
  * null if `announced` is not an address.
  */
@@ -102,16 +102,27 @@ export function memberAddress(
   return port >= 1 && port <= 65_535 ? { host: address.host, port } : address;
 }
 
+interface AnnouncedMember {
+  readonly name: string;
+  readonly clientAddress: string;
+  readonly tlsAddress?: string | null;
+}
+
+/** Whether the member announces the same address to TLS clients. Behind NAT, that may still be its plaintext port. */
+export function mayAnnounceTls({ clientAddress, tlsAddress }: AnnouncedMember): boolean {
+  return clientAddress === tlsAddress;
+}
+
 /** The flags with which the first node was reached, changed to reach another member. */
 export function memberFlags(
-  member: { readonly name: string; readonly clientAddress: string },
+  member: AnnouncedMember,
   first: ResolvedFlags & { readonly announced: string },
 ): ConnectionFlags {
   // `--sni` applies only to the node that was contacted first.
   const { unixsocket: _socket, sni: _sni, announced: _announced, ...rest } = first;
   // A member without an address gets port 0, so that it is reported as unreachable.
   const { host, port } = memberAddress(member.clientAddress, first) ?? { host: "0.0.0.0", port: 0 };
-  return { ...rest, host, port, memberName: member.name };
+  return { ...rest, host, port, memberName: member.name, mayNeedTls: mayAnnounceTls(member) };
 }
 
 /** An IPv6 address needs brackets to be followed by a port. */
@@ -192,6 +203,8 @@ export interface ConnectionFlags extends TlsFlags {
   readonly loginPasswordFile?: string | undefined;
   /** The name of a member that was discovered through another node. */
   readonly memberName?: string;
+  /** See `NodeAddress`. */
+  readonly mayNeedTls?: boolean;
   /** In milliseconds. */
   readonly timeout: number;
   readonly json: boolean;

@@ -97,6 +97,8 @@ export type NodeAddress =
       readonly port: number;
       /** The member's name, which its certificate may cover instead of the host. */
       readonly memberName?: string | undefined;
+      /** The port may be a TLS port, so a plaintext session sends no password or request before it has replied to PING. */
+      readonly mayNeedTls?: boolean | undefined;
     }
   | { readonly path: string };
 
@@ -147,6 +149,12 @@ interface Exchange {
 /** The cause of an "unreachable" error if the node accepted the connection but did not reply. */
 export class ReplyTimeout extends Error {}
 
+/** The cause of an "unreachable" error if the other side closed the connection. */
+export class ConnectionClosed extends Error {}
+
+/** The cause of an "unreachable" error if a member is running, but its announced port does not serve this plaintext session. */
+export class NeedsTls extends Error {}
+
 /** Sends requests to a node, independently of the underlying connection. */
 export abstract class Requester {
   /** The node's address, for messages. */
@@ -193,6 +201,9 @@ export class NodeSession extends Requester {
   #ended: Error | null = null;
   /** After a reply, a closed connection no longer suggests a TLS problem. */
   #hasAnswered = false;
+  #isConnected = false;
+  /** See `mayNeedTls`. It resolves when the PING has a reply or the session has ended. */
+  readonly #probe: Promise<unknown> | null;
 
   /**
    * Starts to connect. The first `ask` throws any connection error.
@@ -228,9 +239,15 @@ export class NodeSession extends Requester {
         ? " (does the node accept the client certificate? check its log)"
         : " (if the port uses TLS, add --tls)";
       this.#end(
-        new Error(`the connection was closed without a reply${this.#hasAnswered ? "" : hint}`),
+        new ConnectionClosed(
+          `the connection was closed without a reply${this.#hasAnswered ? "" : hint}`,
+        ),
       );
     });
+    this.#socket.once("connect", () => (this.#isConnected = true));
+    const isProbed = tls === null && "host" in address && address.mayNeedTls === true;
+    // If the PING fails, every request fails with the same error.
+    this.#probe = isProbed ? Promise.allSettled([this.#send([["PING"]])]) : null;
   }
 
   /**
@@ -247,6 +264,7 @@ export class NodeSession extends Requester {
       this.#end(this.#socket.connecting ? new Error(text) : new ReplyTimeout(text));
     }, timeoutMs);
     try {
+      if (this.#probe !== null) await this.#probe;
       return await this.#send(requests);
     } catch (error) {
       const problem = connectionProblem(error, this.#isTls, this.#hasAuthority);
@@ -313,7 +331,13 @@ export class NodeSession extends Requester {
   }
 
   #end(error: Error): void {
-    this.#ended ??= error;
+    const isRejected = this.#probe !== null && this.#isConnected && !this.#hasAnswered;
+    this.#ended ??=
+      isRejected && !(error instanceof ReplyTimeout)
+        ? new NeedsTls(
+            "its announced port needs TLS; run the command with --cacert and a node's tls-port",
+          )
+        : error;
     for (const exchange of this.#exchanges.splice(0)) exchange.reject(this.#ended);
     this.#socket.destroy();
   }

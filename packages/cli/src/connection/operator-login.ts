@@ -57,10 +57,11 @@ export async function openSession(
 ): Promise<NodeSession> {
   const { credentials = CREDENTIALS, ...answers } = sessionOptions;
   const flags = resolveFlags(given);
-  const { host, port, memberName, unixsocket } = flags;
+  const { host, port, memberName, mayNeedTls, unixsocket } = flags;
   const password = await givenPassword(world, flags, credentials);
   const tls = await readTls(world, flags);
-  const address = unixsocket === undefined ? { host, port, memberName } : { path: unixsocket };
+  const address =
+    unixsocket === undefined ? { host, port, memberName, mayNeedTls } : { path: unixsocket };
   const session = new NodeSession(address, { tls, timeoutMs: flags.timeout, ...answers });
   try {
     await logIn(session, world, flags.user, password, credentials);

@@ -81,6 +81,7 @@ function decodeShard(fields: Fields) {
       id: required(member.text("id")),
       peerAddress: member.text("peer_address") ?? "",
       clientAddress: member.text("client_address") ?? "",
+      tlsAddress: member.text("tls_address"),
     })),
     invited: fields.texts("invited"),
     slots: slots(fields, "slots"),

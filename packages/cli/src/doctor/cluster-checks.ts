@@ -1,5 +1,5 @@
 /** The checks that compare the replies of all nodes. They do no I/O. */
-import type { MemberReport } from "../status/node-report.ts";
+import type { MemberReport, NodeReport } from "../status/node-report.ts";
 import { error, good, warning, timeText, unknown, type CheckResult } from "@ferrite/node/checkup";
 import { isLoopbackAddress, SETTINGS, parseHostPort } from "@ferrite/node/config";
 import { linkProblemIn } from "../status/member-report.ts";
@@ -20,13 +20,62 @@ export function safeModeCheck(text: string, configFile = "FILE"): CheckResult | 
   });
 }
 
-export function clusterChecks(members: readonly ExaminedMember[]): readonly ClusterResult[] {
+/**
+ * Explains members that run with a new node ID. Only a node that has kept its own ID knows the current voters, so only its report
+ * can show that the quorum is lost permanently. Null if there are no such members.
+ */
+export function rejoinCheck(reports: readonly NodeReport[]): CheckResult | null {
+  const check = "rejoin";
+  const names = [...new Set(reports.flatMap(({ rejoining }) => rejoining))].toSorted();
+  if (names.length === 0) return null;
+  const symptom = `running with a new node ID, and waiting to be added again: ${names.join(", ")}`;
+  const why =
+    "a node whose disk was lost, corrupt or an older copy cannot vote until a quorum of the other voters adds it again";
+  if (reports.some(({ leaderId, writeRefusal }) => leaderId !== null && writeRefusal === null))
+    return warning(check, { symptom, cause: why, command: "ferrite member list" });
+  const survivor = reports.find(({ nodeName }) => !names.includes(nodeName));
+  if (survivor === undefined) {
+    return error(check, {
+      symptom,
+      cause: `${why}; if too few have kept their disks, the cluster needs \`ferrite recover --from-survivor\``,
+      command:
+        "ferrite doctor --host OTHER   # a member that has kept its disk; start it if it is down",
+    });
+  }
+  const voters = survivor.members.filter(({ learner }) => !learner).map(({ name }) => name);
+  const kept = voters.filter((name) => !names.includes(name));
+  if (kept.length > voters.length / 2) {
+    const command = `ferrite status   # ${kept.join(", ")} can form a quorum: start those that are down`;
+    return error(check, { symptom, cause: why, command });
+  }
+  return error(check, {
+    symptom,
+    cause:
+      `${why}, but only ${kept.length} of ${voters.length} voters can still vote. Put the newest disks back, or recover, which ` +
+      "loses the writes that the survivor has not received (see docs/operating/disaster-recovery.md)",
+    command: `ferrite recover --from-survivor --config FILE   # stop all nodes, then run it on the survivor with the newest disk: ${(kept.length > 0 ? kept : [survivor.nodeName]).join(" or ")}`,
+  });
+}
+
+/** @param contacted the report of the node that was contacted first, which is none of the members if it has a new node ID */
+export function clusterChecks(
+  members: readonly ExaminedMember[],
+  contacted: readonly NodeReport[] = [],
+): readonly ClusterResult[] {
   const answering = members.filter(
     (member): member is AnsweringMember => typeof member.answer !== "string",
   );
+  const reports = [
+    ...answering.map(({ answer }) => answer.status),
+    ...contacted.filter(({ nodeId, members }) => !members.some(({ id }) => id === nodeId)),
+  ];
+  const rejoin = rejoinCheck(reports);
+  const rejoining = new Set(reports.flatMap((report) => report.rejoining));
+  const others = members.filter(({ name }) => !rejoining.has(name));
   return [
-    ...members.flatMap((member) => silenceCheck(member, answering) ?? []),
-    quorumCheck(members, answering),
+    ...(rejoin === null ? [] : [rejoin]),
+    ...others.flatMap((member) => silenceCheck(member, answering) ?? []),
+    quorumCheck(members, answering, rejoin?.command ?? null),
     ...leaderChecks(answering),
     ...joinChecks(answering),
     ...linkChecks(answering),
@@ -102,6 +151,7 @@ function portTest(address: string): string {
 function quorumCheck(
   members: readonly ExaminedMember[],
   answering: readonly AnsweringMember[],
+  rejoinCommand: string | null,
 ): CheckResult {
   const check = "quorum";
   const voters = members.filter((member) => !member.isLearner);
@@ -112,7 +162,8 @@ function quorumCheck(
   const spare = up.length - majority;
   const seen = `${up.length} of ${voters.length} voters are up, ${majority} are needed`;
   const silent = voters.find((member) => !up.includes(member));
-  const command = (silent && silenceCheck(silent, answering)?.command) ?? "ferrite member list";
+  const command =
+    rejoinCommand ?? (silent && silenceCheck(silent, answering)?.command) ?? "ferrite member list";
   if (spare < 0) {
     const cause =
       "without a quorum nothing can be committed: writes are rejected, and soon reads are too";

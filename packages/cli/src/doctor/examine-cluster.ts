@@ -10,7 +10,12 @@ import {
   TLS_PORT_DEFAULT,
   type ConnectionFlags,
 } from "../connection/connection-options.ts";
-import { isTlsProblem, ReplyTimeout } from "../connection/node-session.ts";
+import {
+  ConnectionClosed,
+  isTlsProblem,
+  NeedsTls,
+  ReplyTimeout,
+} from "../connection/node-session.ts";
 import { NotServing, withSession, wasPasswordTyped } from "../connection/operator-login.ts";
 import {
   shardsOf,
@@ -21,7 +26,7 @@ import {
 import { DATA_DIRECTORY_DEFAULT } from "../dev/plan.ts";
 import { CliError, nullOnFailure } from "../errors.ts";
 import { readPlan, archiverOf, type ClusterPlan } from "../init/cluster-plan.ts";
-import { askNode } from "../status/ask-cluster.ts";
+import { askNode, shardsNeedTls } from "../status/ask-cluster.ts";
 import {
   askMembers,
   membersOf,
@@ -32,7 +37,7 @@ import {
 import { shardChecks } from "../status/cluster-report.ts";
 import { shellWord } from "../terminal/typed-command.ts";
 import type { World } from "../world.ts";
-import { clusterChecks, joinCheck, safeModeCheck } from "./cluster-checks.ts";
+import { clusterChecks, joinCheck, rejoinCheck, safeModeCheck } from "./cluster-checks.ts";
 import { of, type Finding } from "./diagnosis.ts";
 import { answerOf, examineNode, type ExaminedMember } from "./examined-node.ts";
 import { controlPath } from "../dev/control-socket.ts";
@@ -138,11 +143,12 @@ function inFolder({ check, node }: Finding, line: string): string {
 /** The connection options as they were given, without the defaults. */
 function ferriteOptions({ flags, folder }: ExaminedGroup): string[] {
   const { host, port, unixsocket, sni } = flags;
-  const isUsualPort = (port ?? TLS_PORT_DEFAULT) === TLS_PORT_DEFAULT;
-  const machine = folder?.machines.find(({ address }) => address === host && isUsualPort);
+  const machine = folder?.machines.find(({ address }) => address === host);
   const serverName = sni === undefined ? [] : ["--sni", sni];
   if (machine !== undefined) {
-    const where = ["--host", machine.name, ...serverName].map(shellWord);
+    const otherPort =
+      (port ?? TLS_PORT_DEFAULT) === TLS_PORT_DEFAULT ? [] : ["--port", String(port)];
+    const where = ["--host", machine.name, ...otherPort, ...serverName].map(shellWord);
     return [...where, ...loginOptions(flags, folder?.filledIn)];
   }
   const where = [
@@ -222,13 +228,15 @@ export async function examineCluster(
     const safeMode = safeModeCheck(failure.message);
     if (safeMode !== null) return typed(of(null, [safeMode]), contacted);
     if (failure.code !== "unreachable") throw failure;
-    const shardProblem =
-      failure.cause instanceof NotServing ? await askShardProblem(world, flags) : null;
+    const status = failure.cause instanceof NotServing ? await askWithoutLogin(world, flags) : null;
+    const rejoin = status && rejoinCheck([status]);
+    if (rejoin !== null) return typed(of(null, [rejoin]), contacted);
+    const shardProblem = status?.shardProblem ?? null;
     if (shardProblem !== null) return typed(of(null, [joinCheck(shardProblem)]), contacted);
     return typed(of(null, [unreachable(world, flags, failure)]), contacted);
   }
   const { seen, list } = first;
-  const own = { members: membersOf(seen, flags), flags, scope, folder };
+  const own = { members: membersOf(seen, flags), flags, scope, folder, contacted: [seen] };
   if (list === null) return (await examineGroup(world, own)).findings;
   const others = shardsOf(list, seen.nodeId, flags).filter(
     ({ id, clusterId }) => id !== list.shardId && clusterId !== null,
@@ -254,18 +262,20 @@ export async function examineCluster(
 }
 
 /** A node that cannot check logins yet serves FERRITE.STATUS without one. */
-async function askShardProblem(world: World, given: ConnectionFlags): Promise<string | null> {
+async function askWithoutLogin(world: World, given: ConnectionFlags): Promise<NodeReport | null> {
   const flags = resolveFlags(given);
   const { host, port, unixsocket, timeout: timeoutMs } = flags;
   const address = unixsocket === undefined ? { host, port } : { path: unixsocket };
   const tls = await readTls(world, flags);
   const login = { user: null, password: null, tls, timeoutMs };
   // If this fails too, the caller reports the failure of the login.
-  return (await askNode(address, login).catch(nullOnFailure()))?.shardProblem ?? null;
+  return await askNode(address, login).catch(nullOnFailure());
 }
 
 interface FoundGroup {
   readonly members: readonly Member[];
+  /** The report of the node that was contacted first, if it belongs to this group. */
+  readonly contacted?: readonly NodeReport[];
   /** These flags reach one of the members, so that the suggested commands act on this group. */
   readonly flags: ConnectionFlags;
 }
@@ -288,10 +298,13 @@ async function examineGroup(
   world: World,
   group: FoundGroup & { readonly scope: Scope; readonly folder: ClusterFolder | null },
 ): Promise<{ readonly findings: readonly Finding[]; readonly reports: readonly NodeReport[] }> {
-  const { members, flags, scope, folder } = group;
+  const { members, flags, scope, folder, contacted } = group;
   const examineAll = (): Promise<readonly ExaminedMember[]> =>
     Promise.all(members.map((member) => examine(world, member, scope)));
   let examined = await examineAll();
+  const isUnknown = examined.every(({ answer }) => typeof answer === "string");
+  if (isUnknown && contacted === undefined && examined.some(({ needsTls }) => needsTls === true))
+    throw shardsNeedTls();
   if (scope === "health" && clusterChecks(examined).some(mayBeTransient)) {
     await pause(RECHECK_DELAY_MS);
     examined = await examineAll();
@@ -300,7 +313,8 @@ async function examineGroup(
     const checkup = typeof answer === "string" ? answer : answer.checkup;
     return of(name, typeof checkup === "string" ? [unknown("node", checkup)] : checkup);
   });
-  const found = scope === "security" ? ofNodes : [...of(null, clusterChecks(examined)), ...ofNodes];
+  const found =
+    scope === "security" ? ofNodes : [...of(null, clusterChecks(examined, contacted)), ...ofNodes];
   const reports = examined.flatMap(({ answer }) =>
     typeof answer === "string" ? [] : [answer.status],
   );
@@ -325,7 +339,13 @@ async function examine(world: World, member: Member, scope: Scope): Promise<Exam
   } catch (failure) {
     if (!(failure instanceof CliError)) throw failure;
     const isStuck = failure.cause instanceof ReplyTimeout;
-    return { ...known, answer: failure.message, ownProblem: ownProblem(member, failure), isStuck };
+    return {
+      ...known,
+      answer: failure.message,
+      ownProblem: ownProblem(member, failure),
+      isStuck,
+      needsTls: failure.cause instanceof NeedsTls,
+    };
   }
 }
 
@@ -339,6 +359,13 @@ function ownProblem({ name, flags }: Member, failure: CliError): CheckResult | n
     readonly cert?: { readonly subjectaltname?: string };
   };
   if (failure.cause instanceof ReplyTimeout) return silent(where, named);
+  if (failure.cause instanceof NeedsTls) {
+    return error("answer", {
+      symptom: `${name} is running, but was not checked`,
+      cause: `it announces its TLS port, ${where}, and this command connected without TLS`,
+      command: `ferrite doctor --host ${shellWord(host)} --port ${port} --cacert CA_FILE   # with --cert and --key if the nodes require a client certificate`,
+    });
+  }
   if (failure.cause instanceof NotServing) {
     const command = `journalctl -u ferrite -n 20   # on the host of ${name}; or read its log elsewhere`;
     return { ...notServing(named), command };
@@ -375,11 +402,23 @@ function unreachable(world: World, flags: ConnectionFlags, failure: CliError): C
   if (failure.cause instanceof NotServing) return notServing(failure.message);
   return error("answer", {
     symptom: failure.message,
-    cause: `no node is listening at ${where}, or the network blocks the connection`,
+    cause: connectionCause(where, failure),
     command: isOwnCluster
       ? "ferrite dev   # starts the cluster of this folder"
       : "ferrite doctor --config FILE   # on the node's host, with its configuration file",
   });
+}
+
+function connectionCause(where: string, { cause }: CliError): string {
+  const { code = "" } = (cause ?? {}) as { readonly code?: string };
+  if (code === "ENOTFOUND" || code === "EAI_AGAIN") return "the host name cannot be resolved";
+  const wasAccepted =
+    cause instanceof ConnectionClosed ||
+    ["ECONNRESET", "ERR_TLS_CERT_ALTNAME_INVALID"].includes(code) ||
+    isTlsProblem(code);
+  return wasAccepted
+    ? `a process listens at ${where}, but the connection fails, usually because the TLS options do not match that port`
+    : `no node is listening at ${where}, or the network blocks the connection`;
 }
 
 function silent(where: string, symptom: string): CheckResult {
@@ -398,9 +437,9 @@ function notServing(symptom: string): CheckResult {
     cause:
       "the node cannot authenticate clients until it has loaded its data and caught up with a " +
       "quorum, and in a further shard, until the first shard has admitted it; /readyz on its " +
-      "HTTP port and its log show what is missing",
+      "HTTP port and its log show what is missing. If another member serves, ask it with --host",
     command:
-      "ferrite doctor --host OTHER   # another member; if none responds, start the nodes that " +
-      "are down",
+      "ferrite doctor --config FILE   # on the node's host: it needs no login, and says whether " +
+      "members have lost their disks; otherwise start the nodes that are down",
   });
 }

@@ -1,5 +1,8 @@
 /** Checks a stopped node: its settings, machine, ports and peers. */
 import type { HostPort } from "@ferrite/node/config";
+import { get as getHttp, type IncomingMessage } from "node:http";
+import { get as getHttps } from "node:https";
+import { text as readText } from "node:stream/consumers";
 import { resolve } from "node:path";
 import { checkNode, error, good, unknown, warning, type CheckResult } from "@ferrite/node/checkup";
 import {
@@ -150,6 +153,34 @@ function parse(world: World, file: string): ParsedConfig | readonly CheckResult[
   }
 }
 
+const READINESS_TIMEOUT_MS = 5000;
+
+/**
+ * Reports why the running node is not ready. It asks `/readyz`, which needs no login and is open before the node has joined a cluster.
+ * Null if the node is ready or cannot be asked.
+ */
+async function readinessCheck(config: NodeConfig): Promise<CheckResult | null> {
+  const { httpBind, httpPort: port, httpTls } = config;
+  if (port === null || port === 0) return null;
+  const host = { "0.0.0.0": "127.0.0.1", "::": "::1" }[httpBind] ?? httpBind;
+  const signal = AbortSignal.timeout(READINESS_TIMEOUT_MS);
+  // The request has no secret, and the certificate need not cover the address on which the node listens.
+  const options = { host, port, path: "/readyz", signal, agent: false, rejectUnauthorized: false };
+  const body = await new Promise<IncomingMessage>((done, fail) => {
+    (httpTls ? getHttps : getHttp)(options, done).on("error", fail);
+  })
+    .then(readText)
+    // The caller then reports the running node as not checked.
+    .catch(() => "");
+  const failures = Array.from(body.matchAll(/^\[-\]\S+ failed: (.*)$/gm), ([, reason]) => reason);
+  if (failures.length === 0) return null;
+  return error("ready", {
+    symptom: "this node is running, but is not ready",
+    cause: failures.join("; "),
+    command: `ferrite doctor --host OTHER   # another member, for the state of the cluster`,
+  });
+}
+
 async function portChecks(world: World, config: NodeConfig): Promise<readonly CheckResult[]> {
   const check = "ports";
   const owner = dataDirectoryOwner(config.dataDir);
@@ -159,6 +190,8 @@ async function portChecks(world: World, config: NodeConfig): Promise<readonly Ch
     const notice = await readSafeModeNotice(config.dataDir);
     const safeMode = safeModeCheck(notice ?? "", shellWord(config.origin?.file ?? "FILE"));
     if (safeMode !== null) return [safeMode];
+    const notReady = await readinessCheck(config);
+    if (notReady !== null) return [notReady];
     const port = config.port === null ? "" : ` --port ${config.port}`;
     const asked = typedLine(world, `ferrite doctor${port}`);
     return [

@@ -9,7 +9,7 @@ import {
   type RespValue,
 } from "../connection/resp-value.ts";
 import { decodeMembership, type MembershipReport } from "../status/member-report.ts";
-import { readStatus, type NodeReport } from "../status/node-report.ts";
+import { isLinked, readStatus, type NodeReport } from "../status/node-report.ts";
 
 /** The offset of a node's clock from the local clock. */
 export interface ClockOffset {
@@ -40,6 +40,8 @@ export interface ExaminedMember {
   readonly ownProblem?: CheckResult | null;
   /** It accepted the connection and did not reply. */
   readonly isStuck?: boolean;
+  /** It could not be queried without TLS. */
+  readonly needsTls?: boolean;
 }
 
 /**
@@ -55,19 +57,13 @@ export function answerOf(
   return "a different node responds at its address";
 }
 
-/**
- * Whether a responding node has a healthy link to the member, which is then running and only unreachable from here.
- * Pings must succeed too, because a hung process keeps its connections.
- */
+/** Whether a responding node has a healthy link to the member, which is then running and only unreachable from here. */
 export function isReachedByOthers(
   member: ExaminedMember,
   answering: readonly AnsweringMember[],
 ): boolean {
   return answering.some(({ answer }) =>
-    answer.status.members.some(
-      ({ name, connected, health }) =>
-        name === member.name && connected && health !== "suspected" && health !== "failed",
-    ),
+    answer.status.members.some((seen) => seen.name === member.name && isLinked(seen)),
   );
 }
 

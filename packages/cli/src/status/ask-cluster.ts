@@ -1,8 +1,12 @@
 /** Queries the status of one node, and then of every member that it names, in every shard. */
 import { type HostPort, formatHostPort } from "@ferrite/node/config";
-import { memberAddress, type TlsSettings } from "../connection/connection-options.ts";
+import {
+  mayAnnounceTls,
+  memberAddress,
+  type TlsSettings,
+} from "../connection/connection-options.ts";
 import { decodeShardList, type ShardList } from "../connection/shard-discovery.ts";
-import { CliError, nullOnFailure, expected } from "../errors.ts";
+import { badArgument, CliError, nullOnFailure, expected } from "../errors.ts";
 import { linkProblemIn, isOver, progressLine, type MembershipReport } from "./member-report.ts";
 import type { World } from "../world.ts";
 import {
@@ -21,7 +25,7 @@ import {
   type MemberReport,
   type NodeReport,
 } from "./node-report.ts";
-import { NodeSession, type NodeAddress } from "../connection/node-session.ts";
+import { NeedsTls, NodeSession, type NodeAddress } from "../connection/node-session.ts";
 import { RespError, type RespValue } from "../connection/resp-value.ts";
 
 export interface AskOptions {
@@ -96,8 +100,11 @@ export async function askCluster(world: World, asked: AskedNode): Promise<Cluste
   const ask = async (member: MemberReport): Promise<void> => {
     if (answers.has(member.id)) return;
     const place = memberAddress(member.clientAddress, first);
-    if (place !== null) nodes.push({ address: place, memberName: member.name, login });
-    answers.set(member.id, await askMember(member, place, login));
+    const answer = await askMember(member, place, login);
+    answers.set(member.id, answer);
+    const isUsable =
+      place !== null && (isTls || !mayAnnounceTls(member) || answer.kind === "report");
+    if (isUsable) nodes.push({ address: place, memberName: member.name, login });
   };
   const responsesOf = ({ members, clusterId }: Group) =>
     members.flatMap(({ id }) => {
@@ -111,6 +118,8 @@ export async function askCluster(world: World, asked: AskedNode): Promise<Cluste
     const group = listed === seen ? seen : (responsesOf(listed).at(0) ?? listed);
     await Promise.all(group.members.map(ask));
     const [report, responses] = [clusterReport(group, answers), responsesOf(group)];
+    const isHidden = group.members.some(({ id }) => answers.get(id)?.kind === "needsTls");
+    if (isHidden && responses.length === 0) throw shardsNeedTls();
     const changes = changeWarnings(leaderOf(responses)?.unfinishedChange);
     return { report: { ...report, warnings: [...report.warnings, ...changes] }, responses };
   };
@@ -122,6 +131,13 @@ export async function askCluster(world: World, asked: AskedNode): Promise<Cluste
     [...groupsOf(list, seen)].map(async ([id, group]) => [id, await askGroup(group)] as const),
   );
   return { report: shardedReport(list, new Map(groups)), nodes };
+}
+
+/** No member of another shard could be queried, so nothing is known about its health. */
+export function shardsNeedTls(): CliError {
+  return badArgument(
+    "the other shards can be checked only with TLS: run the command with --cacert and a node's tls-port",
+  );
 }
 
 /** Reports an unfinished membership change, which blocks all others. A node that waits to be added is not a member yet. */
@@ -143,9 +159,11 @@ async function askMember(
   options: AskOptions,
 ): Promise<MemberAnswer> {
   if (address === null) return { kind: "silent", reason: "its address is not known" };
-  const report = await askNode({ ...address, memberName: member.name }, options).catch(expected);
+  const named = { ...address, memberName: member.name, mayNeedTls: mayAnnounceTls(member) };
+  const report = await askNode(named, options).catch(expected);
   if (!(report instanceof CliError)) return { kind: "report", report };
-  return { kind: "silent", reason: report.message.slice(report.message.indexOf(": ") + 2) };
+  const kind = report.cause instanceof NeedsTls ? "needsTls" : "silent";
+  return { kind, reason: report.message.slice(report.message.indexOf(": ") + 2) };
 }
 
 /**

@@ -2,6 +2,7 @@
 import {
   certificateProblem,
   certificateWarnings,
+  isLinked,
   type CertificateReport,
   type Group,
   type MemberReport,
@@ -223,7 +224,7 @@ function shardLine({ id, clusterId, slots }: ListedShard, group: GroupAnswer | u
 /** A member's report, or the reason why there is none. */
 export type MemberAnswer =
   | { readonly kind: "report"; readonly report: NodeReport }
-  | { readonly kind: "silent"; readonly reason: string };
+  | { readonly kind: "silent" | "needsTls"; readonly reason: string };
 
 export interface MemberLine {
   readonly name: string;
@@ -274,14 +275,22 @@ export function clusterReport(
   const ownReports = reports.filter((report) => report.clusterId === seen.clusterId);
   const furthest = Math.max(seen.commitIndex, ...ownReports.map((report) => report.commitIndex));
   const leader = leaderOf(ownReports);
+  // The word of its followers stands in for a leader that cannot be queried without TLS.
+  const hiddenLeader = seen.members.find(
+    ({ id }) =>
+      answers.get(id)?.kind === "needsTls" && ownReports.some(({ leaderId }) => leaderId === id),
+  );
+  const leaderName = leader?.nodeName ?? hiddenLeader?.name ?? null;
+  const rejoining = ownReports.flatMap((report) => report.rejoining);
+  const cluster = { clusterId: seen.clusterId, furthest, leaderName, rejoining };
   const members = seen.members.map((member) =>
     withRegion(
-      memberLine(member, answers.get(member.id), { clusterId: seen.clusterId, furthest }),
+      memberLine(member, answers.get(member.id), cluster),
       leader?.members.find(({ id }) => id === member.id) ?? member,
     ),
   );
   const problems = [
-    ...(leader === null ? ["no leader: writes are rejected"] : []),
+    ...(leaderName === null ? ["no leader: writes are rejected"] : []),
     ...members.flatMap((member) =>
       member.problem === null ? [] : [`${member.name}: ${member.problem}`],
     ),
@@ -289,7 +298,7 @@ export function clusterReport(
   return {
     healthy: problems.length === 0,
     clusterId: seen.clusterId,
-    leader: leader?.nodeName ?? null,
+    leader: leaderName,
     term: Math.max(seen.term, ...ownReports.map((report) => report.term)),
     members,
     problems,
@@ -324,7 +333,12 @@ function atRestWarnings(members: readonly MemberLine[]): string[] {
 function memberLine(
   member: MemberReport,
   answer: MemberAnswer | undefined,
-  cluster: { readonly clusterId: string; readonly furthest: number },
+  cluster: {
+    readonly clusterId: string;
+    readonly furthest: number;
+    readonly leaderName: string | null;
+    readonly rejoining: readonly string[];
+  },
 ): MemberLine {
   const base = { name: member.name, id: member.id, clientAddress: member.clientAddress };
   const silent = {
@@ -337,7 +351,17 @@ function memberLine(
     atRest: null,
     warnings: [],
   };
-  if (answer === undefined || answer.kind === "silent") {
+  if (cluster.rejoining.includes(member.name)) {
+    const problem = "runs with a new node ID and waits to be added again; see `ferrite doctor`";
+    return { ...base, ...silent, problem };
+  }
+  if (answer?.kind === "needsTls" && isLinked(member)) {
+    const follower = member.learner ? "learner" : "follower";
+    const role = member.name === cluster.leaderName ? "leader" : follower;
+    const warnings = [`is connected, but was not queried, because ${answer.reason}`];
+    return { ...base, ...silent, role, problem: null, warnings };
+  }
+  if (answer?.kind !== "report") {
     const reason = answer?.reason ?? "was not queried";
     return { ...base, ...silent, problem: [reason, ...peerObservations(member)].join("; ") };
   }

@@ -197,6 +197,8 @@ export const decodeStatus = mapDecoder((fields) => {
     certificates: fields.list("certificates", decodeCertificate),
     /** The membership change in progress with its newcomer. Null if there is none, or if the node does not report it. */
     unfinishedChange: decodeMembership(fields.get("unfinished_change") ?? null),
+    /** The names of the members that run with a new node ID and wait to replace their former one. */
+    rejoining: fields.texts("rejoining"),
     /** "plain", "encrypted", or the progress of a conversion. Null if the node does not report it. */
     atRest: fields.text("at_rest"),
     /** Why gossip is not running, or null. */
@@ -219,6 +221,11 @@ export function ownAddress(report: NodeReport): string {
   return report.members.find((member) => member.id === report.nodeId)?.clientAddress ?? "";
 }
 
+/** Whether the reporting node has a healthy link to the member. Pings must succeed too, because a hung process keeps its connections. */
+export function isLinked({ connected, health }: MemberReport): boolean {
+  return connected && health !== "suspected" && health !== "failed";
+}
+
 const decodeMember = mapDecoder((fields) => {
   const id = fields.text("id");
   if (id === null) return null;
@@ -227,6 +234,7 @@ const decodeMember = mapDecoder((fields) => {
     id,
     name: fields.text("name") ?? id,
     clientAddress: fields.text("client_address") ?? "",
+    tlsAddress: fields.text("tls_address"),
     peerAddress: fields.text("peer_address") ?? "",
     learner: fields.text("role") === "learner",
     connected: fields.truth("connected"),

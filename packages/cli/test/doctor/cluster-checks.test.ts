@@ -17,6 +17,8 @@ interface Reported {
   readonly cut?: readonly string[];
   readonly suspected?: readonly string[];
   readonly linkProblems?: Readonly<Record<string, string>>;
+  readonly rejoining?: readonly string[];
+  readonly leaderId?: null;
   readonly version?: string;
   readonly clusterId?: string;
 }
@@ -40,7 +42,8 @@ function up(name: string, reported: Reported = {}): ExaminedMember {
     clusterId: reported.clusterId ?? "ours",
     nodeName: name,
     role: name === "n1" ? "leader" : "follower",
-    leaderId: "id-n1",
+    leaderId: reported.leaderId === null ? null : "id-n1",
+    rejoining: reported.rejoining ?? [],
     writeRefusal: null,
     commitIndex: 10,
     appliedIndex: 10,
@@ -155,4 +158,21 @@ it("for a setting that differs between nodes, ferrite doctor suggests CONFIG SET
       "node at a time",
   );
   expect(advice("election-timeout-ms", "900", "1000", "900")).toMatch(/^echo 'election-timeout-ms/);
+});
+
+it("a member with a new node ID leads to a recovery only if the other voters cannot form a quorum", () => {
+  const rejoinOf = (reported: Reported) =>
+    clusterChecks([
+      up("n1", { cut: ["n2", "n3"], ...reported }),
+      member("n2", "refused"),
+      member("n3", "refused"),
+    ]).find(({ check }) => check === "rejoin");
+  expect(rejoinOf({})).toBeUndefined();
+  expect(rejoinOf({ rejoining: ["n2"] })).toMatchObject({ state: "warning" });
+  expect(rejoinOf({ rejoining: ["n2"], leaderId: null })?.command).toContain(
+    "n1, n3 can form a quorum",
+  );
+  expect(rejoinOf({ rejoining: ["n2", "n3"], leaderId: null })?.command).toContain(
+    "ferrite recover --from-survivor",
+  );
 });

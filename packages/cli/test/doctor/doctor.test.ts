@@ -64,6 +64,12 @@ it("ferrite doctor reports a node as paused or stuck if it accepts connections b
   );
 });
 
+it("ferrite doctor suspects the TLS options if a port accepts the connection and closes it", async () => {
+  const port = await listening(createServer((socket) => socket.resume().end()));
+  const { printed } = await node.run(["doctor", "--port", String(port)]);
+  expect(printed.join("\n")).toMatch(/why: {2}a process listens at .* TLS options/);
+});
+
 it.each(["LOADING", "CLUSTERDOWN"])(
   "ferrite doctor explains that a node that replies to AUTH with %s cannot authenticate clients yet",
   async (word) => {

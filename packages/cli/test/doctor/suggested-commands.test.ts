@@ -49,6 +49,9 @@ it("a suggested command omits the connection options stored in the cluster folde
   expect(suggested("ferrite status", { given: LOGIN, folder: FOLDER })).toBe(
     "ferrite status --host a",
   );
+  expect(suggested("ferrite status", { given: { ...LOGIN, port: 7380 }, folder: FOLDER })).toBe(
+    "ferrite status --host a --port 7380",
+  );
   const given = { ...LOGIN, host: "10.0.0.9", port: 6380 };
   expect(suggested("ferrite status", { given, folder: FOLDER })).toContain("--user admin");
   const renewal = { folder: FOLDER, node: "a", check: "certificate-peers" };

@@ -141,7 +141,7 @@ function createCheckup(
       ...services(),
       nowMs: systemClock.nowMs(),
     }),
-    (name) => node.links.network.linkProblemOf(name),
+    node.links.network,
   );
 }
 
@@ -229,6 +229,7 @@ export async function serveNode(
     isDrained: () => draining.isDrained,
     awaitsRaise: () => replica.members.table.awaitsRaise,
     lacksKeys: () => replica.service.lacksKeys,
+    rejoiningNames: () => links.network.rejoiningNames(),
     shortage: () => replica.service.shortage,
     credentialsRefusal: () => access.state.credentialsRefusal(),
     delaysRequests: () => replica.access.credentialsDelay() !== null,

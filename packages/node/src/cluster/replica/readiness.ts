@@ -14,6 +14,11 @@ const SHORTAGE_FAILURES: Readonly<Record<Shortage, string>> = {
   openFiles: "no open file is left for the next log segment (ulimit -n)",
 };
 
+/** The advice for a node that waits for a quorum of the members that have kept their disks. */
+export const QUORUM_ADVICE: string =
+  "Start the members that are down. If too few have kept their disks, run `ferrite recover " +
+  "--from-survivor` on the member with the newest disk";
+
 export interface ReadinessSource {
   readonly replica: Pick<
     ReplicaView,
@@ -27,6 +32,8 @@ export interface ReadinessSource {
   awaitsRaise?(): boolean;
   /** The keys were dropped to free memory for a received snapshot. Defaults to false. */
   lacksKeys?(): boolean;
+  /** See `PeerNetwork.rejoiningNames`. Defaults to none. */
+  rejoiningNames?(): readonly string[];
   /** The resource that the log lacks for its next segment. */
   shortage(): Shortage | null;
   /** Certificate problems, as sentences. The previous certificates stay in use, so the node remains ready. */
@@ -55,7 +62,7 @@ export class Readiness {
   /** The node is ready if none of these checks fails. */
   checks(): readonly Check[] {
     return [
-      { name: "leader", failure: this.#leaderFailure() },
+      { name: "leader", failure: this.#withCause(this.#leaderFailure()) },
       { name: "applied", failure: this.#lagFailure() },
       { name: "loaded", failure: this.#loadFailure() },
       { name: "serving", failure: this.#endFailure() },
@@ -92,6 +99,16 @@ export class Readiness {
     const { replica } = this.#source;
     const isLost = replica.leaderId() === null && replica.writeRefusal() !== null;
     return isLost ? "no leader is known" : null;
+  }
+
+  #withCause(leaderFailure: string | null): string | null {
+    if (leaderFailure === null) return null;
+    const names = this.#source.rejoiningNames?.() ?? [];
+    if (names.length === 0) return leaderFailure;
+    return (
+      `${leaderFailure}. These members have a new node ID, because their disk was lost, corrupt or an older ` +
+      `copy, and cannot vote until a quorum adds them again: ${names.join(", ")}. ${QUORUM_ADVICE}`
+    );
   }
 
   #lagFailure(): string | null {

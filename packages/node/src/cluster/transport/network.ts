@@ -28,7 +28,13 @@ import type { PeerRefusalReason } from "./connection-refusal.ts";
 import { PeerError } from "./errors.ts";
 import { Formation } from "./bootstrap/formation.ts";
 import { GROUP_ID } from "./codec/frame.ts";
-import type { Hello, HintedMember, ClientPorts } from "./codec/hello.ts";
+import {
+  claimsMembership,
+  listedMembers,
+  type Hello,
+  type HintedMember,
+  type ClientPorts,
+} from "./codec/hello.ts";
 import { HISTORY_REPORT_MS, type DiskHistory } from "./disk-history.ts";
 import { Introductions } from "./bootstrap/introductions.ts";
 import { FlushSchedule } from "./link/flush-schedule.ts";
@@ -324,6 +330,26 @@ export class PeerNetwork
   #isUnlisted(): boolean {
     if (this.formation.genesis === null) return this.formation.isAsking;
     return this.table.withId(this.options.identity.id) === undefined;
+  }
+
+  /**
+   * The sorted names of the members that run with a new node ID and wait to replace their former one, as far as the links show. This
+   * node may be among them.
+   */
+  rejoiningNames(): readonly string[] {
+    const hellos = this.allLinks().flatMap(({ hello, isOpen }) => (isOpen && hello) || []);
+    const known = [
+      this.table.members,
+      ...hellos.filter(claimsMembership).map(listedMembers),
+    ].flat();
+    const asking = this.admission.asking.flatMap(({ hello }) =>
+      hello === null ? [] : [{ id: hello.nodeId, name: hello.name }],
+    );
+    return [this.self, ...asking]
+      .filter(({ id }) => !known.some((member) => member.id === id))
+      .filter(({ name }) => known.some((member) => member.name === name))
+      .map(({ name }) => name)
+      .toSorted();
   }
 
   protected removed(text: string): void {

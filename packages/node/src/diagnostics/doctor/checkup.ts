@@ -46,6 +46,7 @@ export async function checkNode(
 /** Implements FERRITE.DOCTOR. */
 export class NodeCheckup implements CheckupView {
   readonly linkProblemOf: CheckupView["linkProblemOf"];
+  readonly rejoiningNames: CheckupView["rejoiningNames"];
   readonly #config: () => NodeConfig;
   readonly #live: () => LiveNode;
   /** Concurrent requests for one scope share a run, so they add no load to the disk. */
@@ -54,9 +55,10 @@ export class NodeCheckup implements CheckupView {
   constructor(
     config: () => NodeConfig,
     live: () => LiveNode,
-    linkProblemOf: CheckupView["linkProblemOf"],
+    links: Pick<CheckupView, "linkProblemOf" | "rejoiningNames">,
   ) {
-    this.linkProblemOf = linkProblemOf;
+    this.linkProblemOf = (name) => links.linkProblemOf(name);
+    this.rejoiningNames = () => links.rejoiningNames();
     this.#config = config;
     this.#live = live;
   }

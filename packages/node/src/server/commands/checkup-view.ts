@@ -29,10 +29,13 @@ export interface CheckupView {
   look(scope: CheckupScope): Promise<readonly CheckResult[]>;
   /** Why a node that is running has no working link with this one, or null. */
   linkProblemOf(name: string): string | null;
+  /** The members that run with a new node ID and wait to replace their former one. */
+  rejoiningNames(): readonly string[];
 }
 
 /** For a server that runs without a node. */
 export const CHECKUP_OFF: CheckupView = {
   look: () => Promise.resolve([]),
   linkProblemOf: () => null,
+  rejoiningNames: () => [],
 };

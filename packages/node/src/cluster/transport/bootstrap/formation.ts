@@ -9,6 +9,7 @@ import { LogLimiter } from "../../../platform/logging/log-limiter.ts";
 import type { Genesis, Member } from "../../../engine/membership/member.ts";
 import type { PeerNetworkOptions } from "../options.ts";
 import type { PeerPorts } from "../ports.ts";
+import { QUORUM_ADVICE } from "../../replica/readiness.ts";
 import type { Refusal } from "../codec/refusal.ts";
 
 /** A sole founder listens for this many of the longest redial delay. */
@@ -293,6 +294,6 @@ function majorityText({ members, heard }: Pick<AskDecision, "members" | "heard">
   const names = heard.toSorted().join(", ");
   return (
     ` Only ${names} of its members ${members.join(", ")} have responded, and a majority has to ` +
-    "agree."
+    `agree. ${QUORUM_ADVICE}.`
   );
 }

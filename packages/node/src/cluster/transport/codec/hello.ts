@@ -154,8 +154,12 @@ const helloSchema = z
 
 /** Whether the sender lists itself as a member of its cluster. A node that is asking to join does not. */
 export function claimsMembership(hello: Hello): boolean {
-  if (hello.genesis === null) return false;
-  return (hello.members ?? hello.genesis.members).some((member) => member.id === hello.nodeId);
+  return listedMembers(hello).some((member) => member.id === hello.nodeId);
+}
+
+/** The members of the sender's cluster, as far as it knows. Empty if it has no cluster. */
+export function listedMembers({ genesis, members }: Hello): readonly HintedMember[] {
+  return genesis === null ? [] : (members ?? genesis.members);
 }
 
 /**

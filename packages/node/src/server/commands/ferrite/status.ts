@@ -54,6 +54,7 @@ function runStatus({ reply, server }: EdgeContext): void {
     keys: replica.keyspace.size,
     at_rest: atRestWord(server.atRest.status()),
     gossip_problem: replica.gossip.problem,
+    rejoining: server.checkup.rejoiningNames(),
     ...shardFacts(server),
     members: members.map((member) => memberFacts(member, heard.get(member.id), replica)),
     certificates: server.certificates.health().map((one) => certificateFacts(one, server.nowMs())),
@@ -116,13 +117,14 @@ function atRestWord({ enabled, isRewriting, plain, outdated }: AtRestStatus): st
 function memberFacts(
   member: MemberView,
   heard: GossipRow | undefined,
-  { liveness }: ReplicaView,
+  { liveness, membership }: ReplicaView,
 ): ReplyValue {
   return {
     name: member.name,
     id: member.id,
     peer_address: member.peerAddress,
     client_address: member.clientAddress,
+    tls_address: membership.all().find(({ id }) => id === member.id)?.tlsAddress ?? null,
     role: member.isLeader ? "leader" : member.learner ? "learner" : "follower",
     self: member.isSelf,
     leader: member.isLeader,
