@@ -46,7 +46,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "packages/storage/test/disk/worker-log-writer",
     "test/repository/{container,suites}",
     // These need promtool, Helm, Kubernetes or Nomad.
-    "test/repository/{alerts,nomad-job,kubernetes/manifests}",
+    "test/repository/{alerts,nomad-job,kubernetes/{admission,manifests}}",
     // This test counts objects on the heap, which takes minutes in a process that has run many other files.
     "packages/cli/test/backup/backup-schedule",
   ],

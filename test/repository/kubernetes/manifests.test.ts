@@ -1,41 +1,25 @@
-/** The Helm chart and the Kustomize folders render the same manifests, and a real API server accepts them. */
+/** The Helm chart and the Kustomize folders render the same manifests. */
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { parseConfig, type NodeConfig } from "@ferrite/node/config";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { PlantedTree } from "../planted-tree.ts";
-import { ApiServer } from "./api-server.ts";
 import { canNotRun, environmentOf, renderChart, renderFolder, type Manifest } from "./programs.ts";
+import {
+  BASE,
+  COMPLETE,
+  NAMESPACE,
+  OTHER_REGION,
+  OWN_SETTINGS,
+  STANDARD,
+  backupPodOf,
+  podOf,
+} from "./renderings.ts";
 
-const NAMESPACE = "ferrite";
 /** The labels that Helm adds to every object. */
 const HELMS_LABELS = ["app.kubernetes.io/managed-by", "app.kubernetes.io/version", "helm.sh/chart"];
-/** API groups of other projects, which a plain API server does not know. */
-const THIRD_PARTY_GROUPS = /cert-manager\.io|monitoring\.coreos\.com/;
-
-/** Values that use existing Secrets. */
-const BASE = ["auth.existingSecret=ferrite-auth", "tls.existingSecret=ferrite-tls"];
-const STANDARD = ["auth.existingSecret=ferrite-auth"];
-const COMPLETE = [
-  ...STANDARD,
-  "backup.enabled=true",
-  "backup.existingClaim=ferrite-backups",
-  "backup.existingSecret=ferrite-backup",
-  "auth.aclSecret=ferrite-acl",
-  "atRest.existingSecret=ferrite-at-rest",
-  "http.tokensSecret=ferrite-http",
-  "answers.enabled=true",
-  "clusterClients.enabled=true,sentinel.enabled=true",
-  "monitoring.enabled=true",
-];
-
-const OTHER_REGION =
-  "otherRegions[0].name=ferrite-west,otherRegions[0].domain=west.local,otherRegions[0].cidr=10.1.0.0/16";
-
-/** Values for settings that the chart also sets itself, to test that the user's values override the chart's. */
-const OWN_SETTINGS = ["settings.maxmemory=100mb", "settings.tls-auth-clients=yes"];
 
 /** Indexes the manifests by kind and name, and normalizes irrelevant differences: the order of lists, and Helm's labels. */
 function comparable(manifests: readonly Manifest[]): Readonly<Record<string, unknown>> {
@@ -61,14 +45,6 @@ function withoutReleaseScope(manifest: Manifest): Manifest {
   ) as Manifest;
 }
 
-function backupPodOf(manifests: readonly Manifest[]): Manifest {
-  const { jobTemplate } = manifests.find(({ kind }) => kind === "CronJob")!.spec as {
-    jobTemplate: { spec: { template: { spec: unknown } } };
-  };
-  const metadata = { name: "backup", namespace: NAMESPACE };
-  return { apiVersion: "v1", kind: "Pod", metadata, spec: jobTemplate.spec.template.spec };
-}
-
 function sorted(value: unknown): unknown {
   if (Array.isArray(value)) {
     const key = (item: unknown): string =>
@@ -78,18 +54,6 @@ function sorted(value: unknown): unknown {
   if (value === null || typeof value !== "object") return value;
   const entries = Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1));
   return Object.fromEntries(entries.map(([name, each]) => [name, sorted(each)]));
-}
-
-/** The pod that a StatefulSet would create. */
-function podOf(manifests: readonly Manifest[]): Manifest & { spec: Record<string, unknown> } {
-  const set = manifests.find(({ kind }) => kind === "StatefulSet");
-  if (set === undefined) throw new Error("there is no StatefulSet");
-  const { template } = set.spec as { template: { spec: Record<string, unknown> } };
-  const metadata = { name: "ferrite-0", namespace: NAMESPACE };
-  const volumes = template.spec["volumes"] as readonly unknown[];
-  const data = { name: "data", emptyDir: {} };
-  const spec = { ...template.spec, volumes: [...volumes, data] };
-  return { apiVersion: "v1", kind: "Pod", metadata, spec };
 }
 
 interface Container {
@@ -466,54 +430,6 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
 
     test("have one shard if the value `shards` is missing, as in an upgrade from an older chart", () => {
       expect(renderChart(...BASE, "shards=null")).toEqual(renderChart(...BASE));
-    });
-  });
-
-  describe("on a real API server", () => {
-    let server: ApiServer;
-    beforeAll(async () => {
-      server = await ApiServer.start();
-      await server.makeNamespace(NAMESPACE);
-    });
-    afterAll(() => server.close());
-
-    test.each([
-      ["the chart", () => renderChart(...COMPLETE)],
-      ["the chart with a load balancer", () => renderChart("service.type=LoadBalancer")],
-      ["the chart with overridden settings", () => renderChart(...OWN_SETTINGS)],
-      ["the chart without resources", () => renderChart("resources=null")],
-      ["the chart with shards", () => renderChart(...STANDARD, "shards=3")],
-      [
-        "the chart with another region",
-        () => renderChart(OTHER_REGION, "region=east,join=ferrite"),
-      ],
-      ["the Kustomize folder", () => renderFolder("overlays/complete")],
-    ])("are accepted: %s", async (_name, render) => {
-      const known = render().filter(({ apiVersion }) => !THIRD_PARTY_GROUPS.test(apiVersion));
-      const outputs = await Promise.all(
-        known.map(({ metadata, ...rest }) =>
-          server.dryRunApply({ ...rest, metadata: { ...metadata, namespace: NAMESPACE } }),
-        ),
-      );
-      for (const output of outputs)
-        expect(output).toMatch(/^\S+ serverside-applied \(server dry run\)$/);
-    });
-
-    test("define pods that meet the restricted Pod Security Standard", async () => {
-      const pod = podOf(renderChart(...COMPLETE));
-      expect(await server.dryRunApply(pod)).toBe(
-        "pod/ferrite-0 serverside-applied (server dry run)",
-      );
-      expect(await server.dryRunApply(backupPodOf(renderChart(...COMPLETE)))).toBe(
-        "pod/backup serverside-applied (server dry run)",
-      );
-      const job = renderChart().find(({ kind }) => kind === "Job")!;
-      const { template } = job.spec as { template: Manifest };
-      expect(await server.dryRunApply({ ...pod, spec: template.spec })).toBe(
-        "pod/ferrite-0 serverside-applied (server dry run)",
-      );
-      const asRoot = { ...pod, spec: { ...pod.spec, securityContext: { runAsUser: 0 } } };
-      expect(await server.dryRunApply(asRoot)).toContain('violates PodSecurity "restricted');
     });
   });
 });
