@@ -69,6 +69,24 @@ it("a CONFIG SET with one invalid pair changes nothing", async () => {
   expect(await settings()).toEqual(before);
 });
 
+it("a node that catches up by a snapshot enforces the cluster's maxmemory, and its later changes", async () => {
+  const others = NODES.filter((node) => node !== follower);
+  await cluster.end(follower, "SIGKILL");
+  expect(await cluster.call(others[0], "CONFIG", "SET", "maxmemory", "120mb")).toBe("OK");
+  // After restarting from snapshots, the other nodes lack the entry.
+  for (const other of others) expect(await cluster.call(other, "SAVE")).toBe("OK");
+  for (const other of others) await cluster.end(other, "SIGKILL");
+  for (const node of NODES) cluster.spawn(node);
+  for (const node of NODES) await cluster.ready(node);
+  await cluster.says(follower, "installed a snapshot");
+  const enforced = async (): Promise<string | undefined> =>
+    (await cluster.info(follower, "memory")).get("maxmemory");
+  await expectEverywhere("maxmemory", "125829120");
+  expect(await enforced()).toBe("125829120");
+  expect(await configSet("maxmemory 130mb")).toBe("OK");
+  expect(await enforced()).toBe("136314880");
+});
+
 it("a password, the policy for new commands and settings change together, for a user who may only run CONFIG", async () => {
   const rules = ["on", "nopass", "+config"];
   expect(await cluster.call(0, "ACL", "SETUSER", "operator", ...rules)).toBe("OK");

@@ -432,11 +432,10 @@ function deferMemoryLimit({ settings, replica }: RunningNode): () => void {
 
 /** Changes this node's limit in the step that applies the cluster's, so that eviction never sees a new policy with the former limit. */
 function followMaxMemory({ config, settings, replica, logger }: RunningNode): void {
-  const cluster = replica.machine.settings;
-  settings.showAgreed("maxMemoryBytes", () => cluster.current.maxMemoryBytes?.toString());
+  settings.showAgreed("maxMemoryBytes", () => replica.settings.current.maxMemoryBytes?.toString());
   let followedBytes: number | undefined;
-  cluster.onChanged = () => {
-    const clusterBytes = cluster.current.maxMemoryBytes;
+  replica.machine.settings.onChanged = () => {
+    const clusterBytes = replica.settings.current.maxMemoryBytes;
     if (clusterBytes === followedBytes) return;
     followedBytes = clusterBytes;
     const enforcedBytes = enforcedMaxMemory(clusterBytes, config, memoryLimit().bytes);
@@ -448,5 +447,5 @@ function followMaxMemory({ config, settings, replica, logger }: RunningNode): vo
         "lower limit; give it more memory or lower maxmemory",
     );
   };
-  cluster.onChanged();
+  replica.machine.settings.onChanged();
 }

@@ -135,13 +135,15 @@ export class AppliedState extends ApplyQueue {
     const { clock, core, ports, proposals } = this.#replica;
     // Only the old state can reply to the clients of a partly applied entry.
     this.endEntry();
-    const { changes } = this.#replica.machine;
+    const { changes, settings } = this.#replica.machine;
     this.#replica.machine = machine;
     this.#replica.service.lacksKeys = false;
     this.clear();
     this.#replica.readRunner.machine = machine;
-    // The listener for key changes and the blocked reads carry over.
+    // The listeners for key changes and settings, and the blocked reads, carry over.
     machine.changes.replace(changes);
+    machine.settings.onChanged = settings.onChanged;
+    machine.settings.onChanged();
     this.#replica.access.changed(null, meta.index);
     this.#replica.members.changed();
     clock.applied(machine.timeMs);
