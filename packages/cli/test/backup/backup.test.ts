@@ -10,7 +10,9 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, it } from "vitest";
+import { startNode } from "@ferrite/node";
+import { parseConfig } from "@ferrite/node/config";
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { run } from "../../src/program.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 import { OneNode, type CommandResult, type Person } from "../user/one-node.ts";
@@ -212,6 +214,34 @@ describe("an encrypted backup", () => {
     expect((await verify(newer)).errors).toContain("has format 9, and this version reads up to 2");
     expect((await verify(backup(), "another")).errors).toContain("was encrypted with another key");
     expect((await verify(backup(), "")).errors).toContain("is encrypted: its key is needed");
+  });
+
+  it("is restored into the directory of a node that waited for its cluster after losing its disk", async () => {
+    const settings = {
+      dir: join(folder, "lost"),
+      "node-name": "n9",
+      "founded-file": join(folder, "founded"),
+    };
+    writeFileSync(settings["founded-file"], "");
+    const flags = Object.entries({ ...settings, port: "auto", "http-port": "0" }).map(
+      ([name, value]) => ({ name, value, flag: `--${name}` }),
+    );
+    const { config } = parseConfig(
+      { flags },
+      { hostname: "box", workingDirectory: folder, isTerminal: false },
+    );
+    await expect(startNode({ config, signal: AbortSignal.timeout(500) })).rejects.toThrow();
+    expect(readdirSync(settings.dir)).toContain("identity.json");
+    const result = await command(
+      ["restore", "sealed.backup", "--dir", "lost", "--node-name", "n9"],
+      {
+        environment: { FERRITE_BACKUP_KEY: "one key" },
+      },
+    );
+    expect(result).toMatchObject({ code: 0, errors: "" });
+    const restored = await OneNode.start(() => Promise.resolve(settings));
+    onTestFinished(() => restored.stop());
+    expect(await askNode(restored.port, ["GET", "key:2999"])).toEqual(["value 2999"]);
   });
 
   it("is not restored into a non-empty directory, which keeps its files", async () => {

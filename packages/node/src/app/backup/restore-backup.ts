@@ -28,6 +28,12 @@ import { BatchReader } from "../../engine/state-machine/batch.ts";
 
 /** Entries that an empty data directory may contain. */
 const NOT_OURS: ReadonlySet<string> = new Set(["lost+found", "lock"]);
+/** A node writes these while it waits for a cluster. They hold no data, so a restore replaces them. */
+const OF_WAITING_NODE: ReadonlySet<string> = new Set([
+  "identity.json",
+  "disk-history.json",
+  "spare-room",
+]);
 
 export interface RestoreTarget {
   /** `dir` must be empty or absent. */
@@ -84,7 +90,7 @@ export function checkEmpty(dataDirectory: string, segments?: OfflineSegments): v
   const own = basename(segments?.directory ?? "");
   const found = fileSystem
     .list(dataDirectory)
-    .filter((name) => !NOT_OURS.has(name) && name !== own);
+    .filter((name) => !NOT_OURS.has(name) && !OF_WAITING_NODE.has(name) && name !== own);
   if (found.length === 0) return;
   throw new BackupError(
     "DIRECTORY",
@@ -102,6 +108,9 @@ export async function createCluster(
   checkEmpty(dataDir, segments);
   const lock = lockDataDirectory(dataDir);
   try {
+    // No node may start on an unfinished restore, and none does without `identity.json`.
+    for (const name of OF_WAITING_NODE) rmSync(`${dataDir}/${name}`, { force: true });
+    fileSystem.syncDirectory(dataDir);
     return await writeNewCluster(machine, { fileSystem, config, formerIds: [], logger, segments });
   } catch (error) {
     for (const name of fileSystem.list(dataDir)) {
