@@ -4,7 +4,7 @@ import type { EdgeCommand } from "../../../engine/commands/command.ts";
 
 const MICROSECONDS_PER_SECOND = 1_000_000;
 
-/** TIME: this node's clock, in seconds and microseconds. */
+/** TIME: the cluster's clock, in seconds and microseconds. */
 export const time: EdgeCommand = edge("time", "server", {
   summary: "Returns the cluster's time, by which keys expire",
   since: "2.6.0",
