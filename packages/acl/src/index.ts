@@ -33,4 +33,5 @@ export {
   formatAclFile,
 } from "./acl-file.ts";
 export type { AclFileError, AclFileUser, ParsedAclFile } from "./acl-file.ts";
+export { lockoutOf } from "./lockout.ts";
 export { explainAccess, type AccessExplanation } from "./explain.ts";

@@ -1,6 +1,16 @@
 /** `ferrite user import`: adds the users of an ACL file to those of the cluster. */
 import { resolve } from "node:path";
-import { ACL_FILE_BYTES_MAX, parseAclUsers, type AclFileUser } from "@ferrite/acl";
+import {
+  ACL_FILE_BYTES_MAX,
+  createUserTable,
+  hashDigestSync,
+  lockoutOf,
+  parseAclUsers,
+  prepareRules,
+  verifyDigestSync,
+  type AclFileUser,
+  type CommandCatalogue,
+} from "@ferrite/acl";
 import { readTextFile, TextFileError } from "@ferrite/node/text-files";
 import { Command } from "commander";
 import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
@@ -41,10 +51,15 @@ export function userImport(world: World): Command {
     .description("add the users of an ACL file to the cluster's users")
     .addHelpText("after", NOTES)
     .action(async (file: string, flags: ImportFlags) => {
-      const users = await readAclFile(resolve(world.workingDirectory, file));
+      const { commandCatalogue, createCommandTable } = await import("@ferrite/node");
+      const catalogue = commandCatalogue(createCommandTable());
+      const users = await readAclFile(resolve(world.workingDirectory, file), catalogue);
       using session = await openSession(world, flags, AS_BYTES);
+      const steps = await planImport(session, users, flags);
+      const replaced = steps.filter((step) => step.outcome === "replaced").map(({ user }) => user);
+      if (replaced.length > 0) await refuseLockout(session, replaced, catalogue);
       const report: { name: string; outcome: Outcome }[] = [];
-      for (const { user, name, outcome } of await planImport(session, users, flags)) {
+      for (const { user, name, outcome } of steps) {
         if (outcome !== "kept") await setUser(session, user);
         report.push({ name, outcome });
         const note = outcome === "kept" ? "kept; the file's line was not applied" : outcome;
@@ -55,13 +70,15 @@ export function userImport(world: World): Command {
 }
 
 /** @throws CliError badArgument, which lists the invalid lines */
-async function readAclFile(path: string): Promise<readonly AclFileUser[]> {
+async function readAclFile(
+  path: string,
+  catalogue: CommandCatalogue,
+): Promise<readonly AclFileUser[]> {
   const options = { bytesMax: ACL_FILE_BYTES_MAX, acceptsPipe: true };
   const text = await readTextFile(path, options).catch((error: unknown) => {
     throw error instanceof TextFileError ? badArgument(error.message, { cause: error }) : error;
   });
-  const { commandCatalogue, createCommandTable } = await import("@ferrite/node");
-  const parsed = parseAclUsers(Buffer.from(text), commandCatalogue(createCommandTable()));
+  const parsed = parseAclUsers(Buffer.from(text), catalogue);
   if (!parsed.ok) {
     const lines = parsed.errors.map(
       ({ lineNumber, message }) => `${path}:${lineNumber}: ${printable(textOf(message))}`,
@@ -96,6 +113,32 @@ async function planImport(
     );
   }
   return [...created, ...kept, ...replaced];
+}
+
+/** @throws CliError badArgument if the operator could not undo the replacement of their own user */
+async function refuseLockout(
+  session: NodeSession,
+  replaced: readonly AclFileUser[],
+  catalogue: CommandCatalogue,
+): Promise<void> {
+  const ownName = await session.askOne("ACL", "WHOAMI");
+  const own = replaced.find(({ name }) => name === ownName);
+  if (own === undefined) return;
+  // These hashes are only counted, so they need not be slow.
+  const prepared = await prepareRules(["reset", ...own.rules], undefined, {
+    hash: async (digest) => hashDigestSync(digest, { iterations: 1, salt: Buffer.alloc(16) }),
+    verify: async (digest, stored) => verifyDigestSync(digest, stored),
+    nowMs: Date.now,
+  });
+  const users = createUserTable(catalogue);
+  // The node reports rules that it does not accept.
+  if (!prepared.ok || !users.setUser(own.name, prepared.rules, Date.now()).ok) return;
+  const problem = lockoutOf(users.get(own.name), catalogue, false);
+  if (problem === null) return;
+  throw badArgument(
+    `no user was imported, because the file would lock you out: it ${problem}. Log in as another ` +
+      "administrator to replace this user",
+  );
 }
 
 async function setUser(session: NodeSession, { name, rules }: AclFileUser): Promise<void> {

@@ -66,10 +66,18 @@ describe("ferrite user import", () => {
     expect((await aclList())[1]).toMatch(/^user backup off [^#]*-@all \+ping$/);
   });
 
+  it("gives its caller a new password", async () => {
+    const line = `user admin on #${hash("sha256", "next")} ~* &* +@all`;
+    expect(await importUsers([line], "--replace", "admin")).toMatchObject({ code: 0 });
+    expect(await admin.askOne("AUTH", "admin", "next")).toBe("OK");
+  });
+
   it.each([
     ["an existing user", [SHOP, OPEN_DEFAULT], [], /already has "default"/],
     ["invalid lines", [SHOP, "user a +nosuch", "user b >sesame"], [], /conf:2: .*\n.*conf:3: /],
     ["an unknown name to replace", [SHOP], ["--replace", "shpo"], /no user "shpo"/],
+    ["a caller that it disables", [SHOP, `${ADMIN} off`], ["--replace", "admin"], /disables your/],
+    ["a caller that it demotes", [`${ADMIN} -@admin`], ["--replace", "admin"], /denies your/],
     ["an empty file", [], [], /defines no user/],
   ])("changes nothing and fails for %s", async (_name, lines, flags, message) => {
     const before = await aclList();

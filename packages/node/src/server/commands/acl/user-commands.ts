@@ -1,5 +1,5 @@
 /** The ACL subcommands that change, list, save and load users. */
-import { createUserTable, type SelectorDescription, type User } from "@ferrite/acl";
+import { createUserTable, lockoutOf, type SelectorDescription } from "@ferrite/acl";
 import { edge, type LaterContext, type LateAnswer } from "../edge-command.ts";
 import type { EdgeCommand } from "../../../engine/commands/command.ts";
 import { secretsFrom } from "../../../engine/commands/secret-arguments.ts";
@@ -178,30 +178,16 @@ export const aclLoad: EdgeCommand = edge("acl|load", FACTS, {
 type Caller = Pick<LaterContext, "server" | "client">;
 
 /** Returns an error if the caller could not undo the load afterwards. Apply reports lines that exceed a limit. */
-function lockoutRefusal(caller: Caller, lines: readonly string[]): string | null {
-  const { server, client } = caller;
+function lockoutRefusal({ server, client }: Caller, lines: readonly string[]): string | null {
   const users = createUserTable(server.access.catalogue);
   if (client.user === null || !users.replaceAll(lines, server.nowMs()).ok) return null;
-  const problem = lockoutOf(users.get(client.user), caller);
+  const logsInByCertificate =
+    Boolean(client.tls?.certificate) && server.settings.get("tls-auth-clients-user") !== "off";
+  const problem = lockoutOf(users.get(client.user), server.access.catalogue, logsInByCertificate);
   return problem === null
     ? null
     : `ERR The ACL file would lock you out, because it ${problem}. The users were not changed. Log in as an ` +
         "administrator that the file keeps, or add its users with `ferrite user import`";
-}
-
-function lockoutOf(user: User | undefined, { server, client }: Caller): string | null {
-  if (user === undefined) return "deletes your user";
-  if (!user.isEnabled) return "disables your user";
-  const hasLogin =
-    user.hasNoPassword ||
-    user.passwords.length > 0 ||
-    (Boolean(client.tls?.certificate) && server.settings.get("tls-auth-clients-user") !== "off");
-  if (!hasLogin) return "leaves your user without a password";
-  const mayUndo = ["acl|load", "acl|setuser"].some((name) => {
-    const command = server.access.catalogue.find(name);
-    return command !== undefined && user.mayRun(command.id);
-  });
-  return mayUndo ? null : "denies your user both ACL LOAD and ACL SETUSER";
 }
 
 /** ACL SAVE: writes all users to this node's ACL file. */
