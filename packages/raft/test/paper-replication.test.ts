@@ -255,8 +255,8 @@ describe("paper 5.3: log replication", () => {
     const node = follower([1, 1, 1], 0, 1);
     const beat = heartbeat({ from: "b", to: "a", term: 1, commit: 4 });
     expect(() => node.core.step(beat)).toThrow(InvariantError);
-    // The error tells an operator who has restored an older copy of the disk what to do.
-    expect(() => node.core.step(beat)).toThrow(/Start it with an empty data directory$/);
+    // The node recognizes this invariant by its name, and rejoins with a new ID.
+    expect(() => node.core.step(beat)).toThrow(/acknowledgedEntriesLost/);
   });
 
   test("a leader that receives an append from another leader of its own term stops, instead of overwriting its entries", () => {

@@ -49,8 +49,8 @@ function requiredSettings(world: CredentialWorld, name: string): Record<string, 
 }
 
 describe("a setting that names a missing file", () => {
-  // These paths need not exist at startup: the node creates the socket, and the other files may appear while it runs.
-  const later = ["unixsocket", "seeds-file", "first-shard-file"];
+  // These paths need not exist at startup: the node creates the first two, and the others may appear while it runs.
+  const later = ["unixsocket", "founded-file", "seeds-file", "first-shard-file"];
   const names = PATH_FIELDS.map((field) => SETTINGS[field].name);
 
   it.each(names.filter((name) => !later.includes(name)))(

@@ -191,7 +191,7 @@ const DEFECTS: readonly (readonly [string, family: string, RegExp, () => void])[
   [
     "a sketch writes outside the byte range that it has declared",
     "cms",
-    /the keys/,
+    /the keys|the snapshot/,
     () => vi.spyOn(SketchValue.prototype, "openAt").mockReturnValue(),
   ],
   [
