@@ -343,7 +343,7 @@ describe("FERRITE.STATUS", () => {
     expect(text).toContain("$4\r\nterm\r\n:3\r\n");
     expect(text).toContain("$13\r\napplied_index\r\n:10\r\n");
     expect(text).toContain("$13\r\nwrite_refusal\r\n_\r\n");
-    expect(text).toContain("$7\r\nmembers\r\n*2\r\n%16\r\n$4\r\nname\r\n$6\r\nnode-a\r\n");
+    expect(text).toContain("$7\r\nmembers\r\n*2\r\n%17\r\n$4\r\nname\r\n$6\r\nnode-a\r\n");
     expect(text).toContain("$11\r\nmatch_index\r\n_\r\n");
     expect(text).toContain("$4\r\nself\r\n#t\r\n");
   });
