@@ -223,7 +223,7 @@ it("A single lost shard can be restored from a backup while the other shards kee
   expect(await keysOf(cluster)).toEqual(keys);
 });
 
-it("After shard 0 is restored from a backup, the other shards rejoin it and adopt its users", async () => {
+it("After shard 0 is restored from a backup, the other shards rejoin it, and it takes their newer users", async () => {
   const keys = await keysOf(cluster);
   const [first, second] = cluster.shards;
   await cluster.call("ACL", "SETUSER", "after-the-backup", "on");
@@ -237,7 +237,7 @@ it("After shard 0 is restored from a backup, the other shards rejoin it and adop
   await cluster.settled();
   expect(await keysOf(cluster)).toEqual(keys);
   expect(await second.call(0, "ACL", "USERS")).toEqual(await first.call(0, "ACL", "USERS"));
-  expect(await second.call(0, "ACL", "USERS")).not.toContain("after-the-backup");
+  expect(await first.call(0, "ACL", "USERS")).toContain("after-the-backup");
 });
 
 it("A shard restored from an older backup loses only the slots that it gained after the backup, and `shard repair` serves them again only after confirmation", async () => {
