@@ -85,11 +85,11 @@ export function corruptSnapshot(target: TestCluster, node: number): void {
   flip(join(directory, name), 2000);
 }
 
-/** Lists the node's files. The lock file is left out, because a node removes it when it exits without being killed. */
+/** Lists the node's files. It leaves out two that only a killed node leaves behind, and that hold no data. */
 export function filesOf(target: TestCluster, node: number): string[] {
   const { dataDir } = target.nodes[node];
   const names = readdirSync(dataDir, { recursive: true, encoding: "utf8" });
-  return names.filter((name) => name !== "lock").toSorted();
+  return names.filter((name) => name !== "lock" && name !== "disk-history.json.tmp").toSorted();
 }
 
 export async function snapshotTaken(target: TestCluster, node: number): Promise<void> {
