@@ -181,7 +181,9 @@ describe.skipIf(!canHaveMachine())("A cluster with TLS and users", { timeout: TI
   });
 
   it("reports that the certificate of a new node is refused", async () => {
-    await succeeds(`mkdir other && (cd other && ferrite init w3=10.1.0.3) && cp w1/seeds other/w3/
+    // The first machine of a folder would found a cluster instead of joining one.
+    await succeeds(`mkdir other && (cd other && ferrite init first=10.1.0.9 && ferrite init w3=10.1.0.3)
+      cp w1/seeds other/w3/
       for file in peer-ca.pem peer-ca.crl; do cat w1/$file >> other/w3/$file; done
       start other/w3 10.1.0.3 --seeds-file other/w3/seeds`);
     expect(await fails("ferrite member add w3 --learner --wait-timeout 40")).toMatch(
