@@ -16,6 +16,7 @@ function ferrite(words: readonly (string | number)[], password = ""): Promise<Pr
 }
 
 async function readyz(cluster: TestCluster, index: number): Promise<string> {
+  // A node that is starting or restarting refuses or drops the connection, so callers poll.
   const response = await fetch(`http://127.0.0.1:${cluster.nodes[index].httpPort}/readyz`).catch(
     () => null,
   );

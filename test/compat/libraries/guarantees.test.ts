@@ -193,7 +193,7 @@ describe.skipIf(missing !== null && process.env["CI"] !== "true").each(Object.ke
       await Promise.all(caches.map(read));
       for (const cache of caches) expect(cache.getInMemoryOnly(keys[0])).toBe("0");
 
-      // A cache reloads a key as soon as it is invalidated, so a stale read or a lost message leaves a wrong value for good.
+      // A cache reloads a key as soon as it is invalidated, so a stale read or a lost message leaves a wrong value permanently.
       let isOver = false;
       onTestFinished(() => void (isOver = true));
       const reading = concurrently(CLIENTS, async (at) => {

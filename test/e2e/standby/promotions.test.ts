@@ -203,6 +203,7 @@ it("an old voter acknowledges no write while the promoted node is slow to reply"
   process.kill(pid, "SIGSTOP");
   regions.spawn(old);
   await until("the old voter asks its standby", async () => {
+    // The node refuses connections until its port is open.
     const reply = await call(old, "SET", "order", "paid").catch(() => null);
     expect(reply).not.toBe("OK");
     return reply instanceof RespError && reply.text.includes("checking that its standby");

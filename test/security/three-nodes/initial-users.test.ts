@@ -11,6 +11,7 @@ it("a founder without the initial users serves no client until another founder h
   // The slow hash keeps the password uncommitted for a while after the election.
   cluster.spawn(2, { requirepass: "the-password", "password-hash-iterations": "3000000" });
   await until("the node requires the password", async () => {
+    // The node refuses connections until its port is open.
     const reply = await cluster.call(0, "DBSIZE").catch(() => null);
     expect(reply).not.toBe(0);
     return reply instanceof RespError && reply.text.startsWith("NOAUTH");

@@ -43,7 +43,7 @@ export class WriteFence {
     try {
       if (this.isRefusing) return void (await this.#run("CLIENT", "UNPAUSE"));
     } catch (error) {
-      // The server then stays paused, and the operator is told how to end that.
+      // If CLIENT UNPAUSE fails, the source stays paused, and the importer prints how to unpause it.
       if (!(error instanceof CliError)) throw error;
     }
     this.#undo.push("client unpause");
