@@ -99,6 +99,26 @@ describe("a node's trust that its ACL state is up to date", () => {
     expect(refusal()).toBeNull();
   });
 
+  it("does not begin with a confirmation that would expire before the next one may arrive", () => {
+    freshness.tick();
+    nowMs += 9900;
+    requests.shift()!(null);
+    expect(refusal()).toMatch(/since it was started/);
+    runTo(nowMs + 10, null);
+    nowMs += 9000;
+    expect(refusal()).toBeNull();
+  });
+
+  it("is extended by a late confirmation while it still lasts", () => {
+    runTo(nowMs + 10, null);
+    nowMs += 1000;
+    freshness.tick();
+    nowMs += 8000;
+    requests.shift()!(null);
+    nowMs += 1900;
+    expect(refusal()).toBeNull();
+  });
+
   it("expires when the staleness bound has passed since the confirmation was requested, not since it was received (S09)", () => {
     freshness.tick();
     nowMs += 4000;

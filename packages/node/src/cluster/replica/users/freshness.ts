@@ -34,6 +34,12 @@ export interface FreshnessPorts {
 
 export type Confirmation = (errorText: string | null) => void;
 
+/** The monotonic and busy time at which a confirmation was requested. */
+interface Moment {
+  readonly askedAtMs: number;
+  readonly busyMs: number;
+}
+
 /** The number of requests per staleness bound, so that one lost reply or an election does not exhaust it. */
 const QUESTIONS_PER_BOUND = 8;
 /** Caps the request interval for long bounds, which limits how long it takes to become fresh again. */
@@ -56,8 +62,8 @@ export class Freshness {
   #turnEndPlanned = false;
   /** The outstanding read index request, or null. */
   #question: { readonly askedAtMs: number; readonly done: Confirmation } | null = null;
-  /** The monotonic and busy time of the last confirmed request. */
-  #confirmed = { askedAtMs: -Infinity, busyMs: 0 };
+  /** The last confirmed request. */
+  #confirmed: Moment = { askedAtMs: -Infinity, busyMs: 0 };
   #delay: PromiseWithResolvers<void> | null = null;
   /** When the last check of the standby ended, or null while one runs. */
   #standbyCheckedAtMs: number | null = -Infinity;
@@ -128,8 +134,9 @@ export class Freshness {
   #isDelayed(): boolean {
     if (this.stalenessMs < this.#maxStalenessMs || !this.#ports.knowsLeader()) return false;
     const ageMs = this.#ports.monotonicMs() - this.#confirmed.askedAtMs;
-    const busyMs = this.#ports.busyMs() - this.#confirmed.busyMs;
-    return ageMs >= this.#maxStalenessMs && ageMs - busyMs < this.#maxStalenessMs;
+    return (
+      ageMs >= this.#maxStalenessMs && this.#idleMsSince(this.#confirmed) < this.#maxStalenessMs
+    );
   }
 
   readonly #endTurn = (): void => {
@@ -177,7 +184,7 @@ export class Freshness {
     const done: Confirmation = (errorText) => {
       if (this.#question !== question) return;
       this.#question = null;
-      if (errorText !== null) return;
+      if (errorText !== null || this.#isTooOldToResume(question)) return;
       // The entries that this request waited for may have made the other shards' confirmation necessary.
       if (!asksOtherShards && this.#ports.needsOtherShards?.() === true) return;
       if (this.#awaitsStandby()) return;
@@ -187,6 +194,19 @@ export class Freshness {
     const question = { askedAtMs: nowMs, busyMs: this.#ports.busyMs(), done };
     this.#question = question;
     this.#ports.confirm(done);
+  }
+
+  /**
+   * A request can wait for a leader for most of the bound. A node that began to serve on that confirmation would report that it is
+   * ready, and then refuse clients until the next one arrives.
+   */
+  #isTooOldToResume(question: Moment): boolean {
+    const boundMs = this.#maxStalenessMs;
+    return this.stalenessMs >= boundMs && this.#idleMsSince(question) > boundMs / 2;
+  }
+
+  #idleMsSince({ askedAtMs, busyMs }: Moment): number {
+    return this.#ports.monotonicMs() - askedAtMs - (this.#ports.busyMs() - busyMs);
   }
 
   /** A node that has not been serving may have been given up for its standby, so its own quorum is not enough to resume. */
