@@ -232,6 +232,8 @@ describe("an encrypted backup", () => {
     );
     await expect(startNode({ config, signal: AbortSignal.timeout(500) })).rejects.toThrow();
     expect(readdirSync(settings.dir)).toContain("identity.json");
+    // A node that is killed while it writes the file leaves this one.
+    writeFileSync(join(settings.dir, "disk-history.json.tmp"), "");
     const result = await command(
       ["restore", "sealed.backup", "--dir", "lost", "--node-name", "n9"],
       {

@@ -28,12 +28,8 @@ import { BatchReader } from "../../engine/state-machine/batch.ts";
 
 /** Entries that an empty data directory may contain. */
 const NOT_OURS: ReadonlySet<string> = new Set(["lost+found", "lock"]);
-/** A node writes these while it waits for a cluster. They hold no data, so a restore replaces them. */
-const OF_WAITING_NODE: ReadonlySet<string> = new Set([
-  "identity.json",
-  "disk-history.json",
-  "spare-room",
-]);
+/** A node writes these while it waits for a cluster, and may be killed before it renames one. They hold no data, so a restore replaces them. */
+const OF_WAITING_NODE = /^(?:identity\.json|disk-history\.json|spare-room)(?:(?:\.\d+)?\.tmp)?$/;
 
 export interface RestoreTarget {
   /** `dir` must be empty or absent. */
@@ -90,7 +86,7 @@ export function checkEmpty(dataDirectory: string, segments?: OfflineSegments): v
   const own = basename(segments?.directory ?? "");
   const found = fileSystem
     .list(dataDirectory)
-    .filter((name) => !NOT_OURS.has(name) && !OF_WAITING_NODE.has(name) && name !== own);
+    .filter((name) => !NOT_OURS.has(name) && !OF_WAITING_NODE.test(name) && name !== own);
   if (found.length === 0) return;
   throw new BackupError(
     "DIRECTORY",
@@ -109,7 +105,9 @@ export async function createCluster(
   const lock = lockDataDirectory(dataDir);
   try {
     // No node may start on an unfinished restore, and none does without `identity.json`.
-    for (const name of OF_WAITING_NODE) rmSync(`${dataDir}/${name}`, { force: true });
+    for (const name of fileSystem.list(dataDir)) {
+      if (OF_WAITING_NODE.test(name)) rmSync(`${dataDir}/${name}`);
+    }
     fileSystem.syncDirectory(dataDir);
     return await writeNewCluster(machine, { fileSystem, config, formerIds: [], logger, segments });
   } catch (error) {
