@@ -24,12 +24,6 @@ variable "founders" {
   default     = 3
 }
 
-variable "founded_shards" {
-  description = "Number of shards that have formed. Set it after the first run, so that they never form an empty cluster on new machines."
-  type        = number
-  default     = 0
-}
-
 variable "region" {
   description = "The nodes' `region` setting, for a standby. It also fixes the peer ports. It does not select the Nomad region."
   type        = string
@@ -200,11 +194,6 @@ job "ferrite" {
         delay_function = "exponential"
         max_delay      = "5m"
         unlimited      = true
-      }
-
-      # Holds the `founded-file`, which a replacement on the same machine inherits.
-      ephemeral_disk {
-        sticky = true
       }
 
       volume "data" {
@@ -379,6 +368,18 @@ job "ferrite" {
           }
         }
 
+        # If Vault knows that this shard has formed, this file serves as the `founded-file`, so that new machines form no empty cluster.
+        template {
+          destination = "${NOMAD_TASK_DIR}/founded"
+          env         = true
+          change_mode = "noop"
+          data        = <<-EOF
+            {{ if secrets "ferrite-founded" | contains "${var.node_prefix}${shard.value}" }}
+            FERRITE_FOUNDED_FILE={{ env "NOMAD_TASK_DIR" }}/founded
+            {{ end }}
+          EOF
+        }
+
         # Keep the default change_mode here. If every template were "noop", a Nomad client that runs out of retries would leave
         # the node running but stop renewing its certificate and revocation lists.
         template {
@@ -412,7 +413,7 @@ job "ferrite" {
             peer-port {{ env "NOMAD_PORT_peer" }}
             gossip-port {{ env "NOMAD_PORT_gossip" }}
             seeds-file {{ env "NOMAD_TASK_DIR" }}/seeds
-            ${local.seeds[shard.key] != "" ? "seeds ${local.seeds[shard.key]}" : shard.key < var.founded_shards ? "" : "expected-members ${var.founders}"}
+            ${local.seeds[shard.key] != "" ? "seeds ${local.seeds[shard.key]}" : "expected-members ${var.founders}"}
             founded-file {{ env "NOMAD_ALLOC_DIR" }}/data/founded
             member-join auto${shard.key > 0 ? "\nshard-id ${shard.key}\nfirst-shard-file {{ env \"NOMAD_TASK_DIR\" }}/first-shard" : var.shards > 1 ? "\nshards ${var.shards}" : ""}
             cluster-token {{ env "NOMAD_NAMESPACE" }}/{{ env "NOMAD_JOB_NAME" }}
@@ -425,6 +426,60 @@ job "ferrite" {
             at-rest-vault-transit-key ferrite
             at-rest-vault-token-file {{ env "NOMAD_SECRETS_DIR" }}/vault_token
             at-rest-vault-ca-cert-file "${var.vault_ca_file}"
+          EOF
+        }
+      }
+
+      # Waits until the node is ready, records in Vault that its shard has formed, and exits.
+      task "founded" {
+        driver = "exec"
+        user   = "nobody"
+
+        lifecycle {
+          hook = "poststart"
+        }
+
+        config {
+          command  = "/usr/bin/env"
+          args     = ["node", "${NOMAD_TASK_DIR}/record.mjs"]
+          cap_drop = ["all"]
+        }
+
+        env {
+          READY_URL           = "http://${NOMAD_ADDR_http}/readyz"
+          RECORD_URL          = "${var.vault_address}/v1/ferrite-founded/${var.node_prefix}${shard.value}"
+          NODE_EXTRA_CA_CERTS = var.vault_ca_file
+        }
+
+        resources {
+          cpu    = 20
+          memory = 96
+        }
+
+        vault {
+          role        = "ferrite-founded"
+          env         = false
+          change_mode = "noop"
+        }
+
+        template {
+          destination = "${NOMAD_TASK_DIR}/record.mjs"
+          data        = <<-EOF
+            import { readFileSync } from "node:fs";
+            import { setTimeout as sleep } from "node:timers/promises";
+            const { READY_URL, RECORD_URL, NOMAD_SECRETS_DIR } = process.env;
+            for (;; await sleep(2000)) {
+              // A node that is starting refuses the connection.
+              if (!(await fetch(READY_URL).then(({ ok }) => ok, () => false))) continue;
+              try {
+                const headers = { "x-vault-token": readFileSync(NOMAD_SECRETS_DIR + "/vault_token", "utf8") };
+                const response = await fetch(RECORD_URL, { method: "PUT", headers, body: '{"founded":"yes"}' });
+                if (response.ok) break;
+                throw new Error(await response.text());
+              } catch (error) {
+                console.error("cannot record that the cluster exists; trying again", error);
+              }
+            }
           EOF
         }
       }

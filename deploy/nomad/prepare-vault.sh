@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Prepares Vault for ferrite.nomad.hcl: a CA with one role for nodes and one for each client, the key for encryption at
-# rest, and authentication for the job. It is safe to run again: existing objects are kept and policies are rewritten.
+# rest, the list of formed shards, and authentication for the job. It is safe to run again: existing objects are kept and policies are rewritten.
 #
 #   VAULT_ADDR=https://... VAULT_TOKEN=... NOMAD_JWKS_URL=https://nomad.example.org:4646/.well-known/jwks.json \
 #     ./prepare-vault.sh admin shop
@@ -100,11 +100,19 @@ else
   say "made      transit/keys/ferrite, the key for encryption at rest: the data cannot be read without it"
 fi
 
+# The job lists each shard here once it has formed. It cannot remove one.
+mount secrets kv ferrite-founded
+vault policy write ferrite-founded - >/dev/null <<'POLICY'
+path "ferrite-founded/*"          { capabilities = ["create", "update"] }
+POLICY
+say "set       policy ferrite-founded"
+
 vault policy write ferrite-node - >/dev/null <<'POLICY'
 path "ferrite-pki/issue/node"     { capabilities = ["update"] }
 path "ferrite-pki/cert/ca_chain"  { capabilities = ["read"] }
 path "ferrite-pki/issuers"        { capabilities = ["list"] }
 path "ferrite-pki/issuer/+/crl"   { capabilities = ["read"] }
+path "ferrite-founded/"           { capabilities = ["list"] }
 path "transit/encrypt/ferrite"    { capabilities = ["update"] }
 path "transit/decrypt/ferrite"    { capabilities = ["update"] }
 POLICY
@@ -148,6 +156,7 @@ ROLE
 }
 
 task_role ferrite-node ferrite ferrite ferrite-node
+task_role ferrite-founded ferrite founded ferrite-founded
 if [[ " $* " == *" backup "* ]]; then
   task_role ferrite-backup ferrite-backup backup ferrite-client-backup
 fi

@@ -188,18 +188,16 @@ describe.skipIf(nomad === null)("The Nomad job", () => {
     await expect(groupsOf("node_prefix=west")).rejects.toThrow("must start with ferrite-");
   });
 
-  it("keeps the founded-file outside the volume, and lets only the shards beyond founded_shards form a cluster", async () => {
-    const groups = await groupsOf("shards=2", "founded_shards=1");
-    expect(groups).toMatchObject([0, 1].map(() => ({ EphemeralDisk: { Sticky: true } })));
-    const configs = groups.map(({ Tasks: [{ Templates }] }) => {
-      const template = Templates.find(({ DestPath }) => DestPath.endsWith("/ferrite.conf"));
-      const content = filledIn(template!.EmbeddedTmpl, TASK_ENVIRONMENT);
-      const host = { hostname: "n", workingDirectory: "/", isTerminal: false };
-      return parseConfig({ file: { path: "ferrite.conf", content } }, host).config;
-    });
-    expect(configs).toMatchObject(
-      [null, 3].map((expectedMembers) => ({ expectedMembers, foundedFile: "/alloc/data/founded" })),
-    );
+  it("records each shard in Vault under the name that its nodes look for", async () => {
+    const groups = await groupsOf("shards=2", "vault_address=https://vault.example.org:8200");
+    for (const [id, name] of ["ferrite", "ferrite-s1"].entries()) {
+      const [{ Templates }] = groups[id].Tasks;
+      const template = Templates.find(({ DestPath }) => DestPath.endsWith("/founded"));
+      expect(template).toMatchObject({ Envvars: true, ChangeMode: "noop" });
+      expect(template?.EmbeddedTmpl).toContain(`secrets "ferrite-founded" | contains "${name}"`);
+      const RECORD_URL = `https://vault.example.org:8200/v1/ferrite-founded/${name}`;
+      expect(groups[id].Tasks).toMatchObject([{}, { Env: { RECORD_URL } }]);
+    }
   });
 
   it("gives the nodes of a region a fixed peer port", async () => {

@@ -14,5 +14,12 @@ resources:
   - stateful-set.yaml
   - disruption-budget.yaml
   - network-policies.yaml
+  - founded-marker.yaml
   # It needs Kubernetes 1.30 and permission to create admission policies.
   - rollout-guard.yaml
+# The labels of this pod must not match the Services or the disruption budget.
+replacements:
+  - source: { kind: Pod, name: ferrite-founded, fieldPath: metadata.name }
+    targets:
+      - select: { kind: Pod, name: ferrite-founded }
+        fieldPaths: ["metadata.labels.[app.kubernetes.io/name]"]

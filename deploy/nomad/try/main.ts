@@ -83,6 +83,7 @@ async function trial(folder: string, report: Report): Promise<void> {
     report.expect(value >= least && value <= most, `${key}: ${value}, not ${least} to ${most}`);
   }
   report.say("data", `${PROGRAMS} counters hold every acknowledged write, once`);
+  await scenes.loseAllMachines(stage);
 }
 
 const folder = folderInside();

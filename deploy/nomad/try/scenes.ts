@@ -1,5 +1,5 @@
 /** What is done to the cluster while programs use it, in this order. */
-import { readFileSync } from "node:fs";
+import { readFileSync, rmSync } from "node:fs";
 import type { Load } from "./load.ts";
 import { askAs, certificateOf, type Operator } from "./operator.ts";
 import type { Report } from "./report.ts";
@@ -107,6 +107,31 @@ async function growAndShrink(stage: Stage): Promise<void> {
     });
     return "two removed, and their allocations stopped";
   });
+}
+
+/** Replaces all allocations and empties all volumes. Nothing can follow this, because the data is gone. */
+export async function loseAllMachines({ site, operator, report, variables }: Stage): Promise<void> {
+  const rerun = async (): Promise<void> => {
+    await site.run("nomad", "job", "stop", "-purge", "ferrite");
+    await until("the nodes have exited", async () => {
+      const states = await site.run("nomad", "operator", "api", "/v1/allocations");
+      return !states.includes('"ClientStatus":"running"');
+    });
+    for (const file of operator.dataFiles()) rmSync(file);
+    await site.runJob(variables, "-detach");
+  };
+  await rerun();
+  await until("all nodes say that they wait for their cluster", async () => {
+    const ids = await operator.allocations();
+    const logs = ids.map((id) => site.run("nomad", "alloc", "logs", id, "ferrite").catch(() => ""));
+    const waiting = (await Promise.all(logs)).filter((log) => log.includes("so it waits to join"));
+    return waiting.length === NODES;
+  });
+  report.expect(!(await operator.areReady(NODES)), "the nodes form no empty cluster");
+  await site.run("vault", "delete", "ferrite-founded/ferrite");
+  await rerun();
+  await until("the nodes form a new cluster", () => operator.areReady(NODES));
+  report.say("all machines lost", "the nodes waited until the record in Vault was deleted");
 }
 
 /** Nomad fetches lists every few minutes: whoever calls this does other things until `refused` says that it is over. */

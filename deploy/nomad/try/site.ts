@@ -69,8 +69,8 @@ export class Site {
     return await this.run(join(SCRIPTS, name), ...words);
   }
 
-  /** Runs the job and waits until its deployment has succeeded. */
-  async runJob(variables: Readonly<Record<string, string>>): Promise<void> {
+  /** Runs the job and waits until its deployment has succeeded, unless `flags` has -detach. */
+  async runJob(variables: Readonly<Record<string, string>>, ...flags: string[]): Promise<void> {
     const all = {
       ...variables,
       one_node_per_machine: "false",
@@ -79,7 +79,7 @@ export class Site {
       vault_ca_file: VAULT_CA_IN_TASKS,
     };
     const words = Object.entries(all).flatMap(([name, value]) => ["-var", `${name}=${value}`]);
-    await this.run("nomad", "job", "run", ...words, join(SCRIPTS, "ferrite.nomad.hcl"));
+    await this.run("nomad", "job", "run", ...flags, ...words, join(SCRIPTS, "ferrite.nomad.hcl"));
   }
 
   async #try(program: string, words: readonly string[]): Promise<string | null> {

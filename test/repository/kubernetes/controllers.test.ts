@@ -265,7 +265,7 @@ describe.skipIf(canNotRun)("On a real Kubernetes control plane,", () => {
     const [{ command, args }] = items[0].spec.template.spec.containers;
     const env = await server.environmentOf("founded", "ferrite-founded");
     const job = promisify(execFile)(process.execPath, [...command.slice(1), ...args], {
-      env,
+      env: { ...env, POD_NAMESPACE: "founded" },
       timeout: WAIT.timeout,
     });
     // The job asks every two seconds, and must change nothing while no pod is ready.

@@ -45,6 +45,18 @@ function withoutReleaseScope(manifest: Manifest): Manifest {
   ) as Manifest;
 }
 
+/** Kustomize cannot rename a Job when its image changes, so it runs the pod that records the founding without one. */
+function withPodForJob(manifest: Manifest): Manifest {
+  if (manifest.kind !== "Job") return manifest;
+  const { metadata, spec } = (manifest.spec as { template: Manifest }).template;
+  return {
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: { ...metadata, name: "ferrite-founded" },
+    spec,
+  };
+}
+
 function sorted(value: unknown): unknown {
   if (Array.isArray(value)) {
     const key = (item: unknown): string =>
@@ -80,10 +92,7 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
   ])("are the same from Kustomize and from Helm: %s", (folder, values) => {
     const fromFolder = comparable(renderFolder(folder));
     expect(Object.keys(fromFolder).length).toBeGreaterThan(7);
-    // Kustomize cannot rename a Job when its image changes, so its users record the founding themselves.
-    const chart = renderChart(...values).filter(
-      ({ metadata }) => metadata.labels?.["app.kubernetes.io/component"] !== "founded",
-    );
+    const chart = renderChart(...values).map(withPodForJob);
     expect(comparable(chart.map(withoutReleaseScope))).toEqual(fromFolder);
   });
 

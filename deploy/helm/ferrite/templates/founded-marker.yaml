@@ -27,7 +27,7 @@ spec:
         - |
           import { readFileSync } from "node:fs";
           import { setTimeout as sleep } from "node:timers/promises";
-          const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port, TOKEN_FILE } = process.env;
+          const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port, POD_NAMESPACE, TOKEN_FILE } = process.env;
           async function call(method, path, body) {
             const headers = { authorization: `Bearer ${readFileSync(TOKEN_FILE)}`, "content-type": "application/merge-patch+json" };
             const response = await fetch(`https://${host}:${port}${path}`, { method, headers, body: JSON.stringify(body) });
@@ -36,15 +36,16 @@ spec:
           }
           for (;; await sleep(2000)) {
             try {
-              const { status } = await call("GET", "/apis/apps/v1/namespaces/{{ .Release.Namespace }}/statefulsets/{{ $name }}");
+              const { status } = await call("GET", `/apis/apps/v1/namespaces/${POD_NAMESPACE}/statefulsets/{{ $name }}`);
               if (!status.readyReplicas) continue;
-              await call("PATCH", "/api/v1/namespaces/{{ .Release.Namespace }}/configmaps/{{ $name }}-founded", { data: { founded: "yes" } });
+              await call("PATCH", `/api/v1/namespaces/${POD_NAMESPACE}/configmaps/{{ $name }}-founded`, { data: { founded: "yes" } });
               break;
             } catch (error) {
               console.error("cannot record that the cluster exists; trying again", error);
             }
           }
       env:
+        - { name: POD_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
         - { name: TOKEN_FILE, value: /var/run/secrets/kubernetes.io/serviceaccount/token }
         - { name: NODE_EXTRA_CA_CERTS, value: /var/run/secrets/kubernetes.io/serviceaccount/ca.crt }
       resources:

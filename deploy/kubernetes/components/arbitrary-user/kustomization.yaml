@@ -7,6 +7,11 @@ patches:
       - { op: remove, path: /spec/template/spec/securityContext/runAsUser }
       - { op: remove, path: /spec/template/spec/securityContext/runAsGroup }
       - { op: remove, path: /spec/template/spec/securityContext/fsGroup }
+  - target: { kind: Pod, name: ferrite-founded }
+    patch: |
+      - { op: remove, path: /spec/securityContext/runAsUser }
+      - { op: remove, path: /spec/securityContext/runAsGroup }
+      - { op: remove, path: /spec/securityContext/fsGroup }
   - target: { kind: CronJob, name: ferrite-backup }
     patch: |
       - { op: remove, path: /spec/jobTemplate/spec/template/spec/securityContext/runAsUser }

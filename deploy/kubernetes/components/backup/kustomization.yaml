@@ -3,8 +3,11 @@
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources: [cron-job.yaml]
-labels:
-  - pairs: { app.kubernetes.io/name: ferrite, app.kubernetes.io/instance: ferrite }
+# `labels` would also relabel the pod ferrite-founded.
+patches:
+  - target: { kind: CronJob, name: ferrite-backup }
+    patch: |
+      - { op: add, path: /metadata/labels, value: { app.kubernetes.io/name: ferrite, app.kubernetes.io/instance: ferrite } }
 # The base sets its image before this component is added.
 replacements:
   - source: { kind: StatefulSet, name: ferrite, fieldPath: "spec.template.spec.containers.[name=ferrite].image" }

@@ -2,5 +2,8 @@
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources: [service-monitor.yaml, prometheus-rule.yaml]
-labels:
-  - pairs: { app.kubernetes.io/name: ferrite, app.kubernetes.io/instance: ferrite }
+# `labels` would also relabel the pod ferrite-founded.
+patches:
+  - target: { group: monitoring.coreos.com }
+    patch: |
+      - { op: add, path: /metadata/labels, value: { app.kubernetes.io/name: ferrite, app.kubernetes.io/instance: ferrite } }
