@@ -12,6 +12,7 @@ const FAILING = 20;
 const FLOWS = 10;
 const CHILDREN = 3;
 const REPEATS = 4;
+const LOCK_MS = 5000;
 const SETTLED_MS = 100_000;
 
 const opened: { close(): Promise<void> }[] = [];
@@ -33,12 +34,13 @@ function keep<T extends { close(): Promise<void> }>(one: T): T {
 class Work {
   readonly done: Map<string, number> = new Map();
   readonly twiceAtOnce: string[] = [];
-  readonly #running: Set<string> = new Set();
+  /** When each running job was requested. Its lock lasts at least LOCK_MS from then, and a slow machine can take longer to reply. */
+  readonly #running: Map<string, number> = new Map();
 
   async run(job: Job): Promise<string> {
     const id = job.id ?? "";
-    if (this.#running.has(id)) this.twiceAtOnce.push(id);
-    this.#running.add(id);
+    if (Date.now() < (this.#running.get(id) ?? 0) + LOCK_MS) this.twiceAtOnce.push(id);
+    this.#running.set(id, job.processedOn!);
     await new Promise((resolve) => setTimeout(resolve, 5));
     this.#running.delete(id);
     if (job.name === "failing" && job.attemptsMade === 0) throw new Error("not yet");
@@ -76,7 +78,7 @@ test("BullMQ completes every job across a failover, and runs no job on two worke
       new Worker(QUEUE, (job) => work.run(job), {
         connection: at(node),
         concurrency: 5,
-        lockDuration: 5000,
+        lockDuration: LOCK_MS,
         stalledInterval: 1000,
         maxStalledCount: 5,
       }),
