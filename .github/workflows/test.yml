@@ -21,8 +21,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # Every change runs the quick and CI tiers. The nightly run adds one job for each stage of the long tier.
-        part: ${{ fromJSON(contains(fromJSON('["push", "pull_request"]'), github.event_name) && '["ci"]' || '["ci", "computing", "real-time", "benchmarks"]') }}
+        # Every change runs the quick and CI tiers. The nightly run adds one job for each stage of the long tier, and one for all cost rows.
+        part: ${{ fromJSON(contains(fromJSON('["push", "pull_request"]'), github.event_name) && '["ci"]' || '["ci", "computing", "real-time", "benchmarks", "cost"]') }}
     runs-on: ubuntu-24.04
     # Debian 12 has the redis-server 7.0 that import and export are tested with. Some tests create network
     # and mount namespaces, which needs a privileged container.
@@ -45,9 +45,16 @@ jobs:
         if: matrix.part == 'ci'
         run: .ci/run
       - name: Run a stage of the long tier
-        if: matrix.part != 'ci'
+        if: matrix.part != 'ci' && matrix.part != 'cost'
         shell: bash
         # Without CI, property tests and fuzzers use fresh seeds.
         run: |
           source .ci/tools
           env -u CI npm run test:long -- ${{ matrix.part }}
+      - name: Count the instructions of all cost rows
+        if: matrix.part == 'cost'
+        shell: bash
+        run: |
+          source .ci/tools
+          npm run --silent ferrite -- --version
+          node test/bench/cost/main.ts

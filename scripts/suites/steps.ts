@@ -79,6 +79,9 @@ const SMOKE_ROWS =
   "set-50,set-follower,set-50-p16,set-etcd-50,get,get-p16,lpush,zpopmin,xadd,lrange-100,sinter,acl-get-restricted," +
   "bare-set-follower,bare-get,bare-blpop-p50,acl-denied,auth-flood,tls-get,at-rest-set,gap-hash,memory,memory-zset";
 
+/** The rows of BullMQ and of many clients. The nightly workflow counts all rows in a job of its own. */
+const MAIN_COST_ROWS = "^[^/]+$";
+
 const SEEDS = "test/sim/main.ts";
 const SMALL_TIERING = "--data 64 --maxmemory 8 --seconds 0.5 --drained 500".split(" ");
 
@@ -129,7 +132,7 @@ const computing: Stage = {
     ...(["unit", "sim", "compat", "fuzz"] as const).map((name) =>
       only(suites("long", [name]), onlyComputes),
     ),
-    ...inParts(4, program("cost", 60, "test/bench/cost/main.ts", "--jobs", "1")),
+    program("cost", 60, "test/bench/cost/main.ts", "--jobs", "1", MAIN_COST_ROWS),
     ...inParts(4, fromSource("mutations", 60, "test/sim/mutations/main.ts")),
     fromSource("sim seeds with tiering", 60, SEEDS, "--seeds", "30", "--from", "1000001"),
     fromSource("regression seeds", 50, SEEDS, "--kept", "--seeds", "1"),

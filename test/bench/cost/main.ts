@@ -3,7 +3,6 @@
  * or else a regular expression such as `^lua`. The exit status is 1 if a row has risen above `figures.json` or has failed.
  *
  *   --list           prints the names of the rows
- *   --part I/N       takes only the I-th of N parts of the rows
  *   --jobs N         counts in N processes at once; the default is one for each core
  *   --functions N    also prints the leader's N most expensive functions
  *   --no-follower    counts only the leader
@@ -37,7 +36,6 @@ const { values, positionals } = parseArgs({
   allowNegative: true,
   options: {
     list: { type: "boolean", default: false },
-    part: { type: "string", default: "1/1" },
     jobs: { type: "string", default: String(availableParallelism()) },
     functions: { type: "string" },
     follower: { type: "boolean", default: true },
@@ -56,15 +54,6 @@ function positive(option: string, text: string): number {
   if (!/^[1-9]\d*$/.test(text))
     throw new BenchError(`--${option} needs a positive whole number, not ${text}`);
   return Number(text);
-}
-
-function chooseRows(): readonly Row[] {
-  const [part, parts = 0] = values.part.split("/").map((text) => positive("part", text));
-  if (part > parts) throw new BenchError(`--part needs a value such as 1/4, not ${values.part}`);
-  // Small and large inputs alternate, so the parts take turns at beginning.
-  return selectRows(positionals).filter(
-    (_, at) => (at + Math.floor(at / parts)) % parts === part - 1,
-  );
 }
 
 async function countInstructions(rows: readonly Row[], folder: string): Promise<void> {
@@ -129,7 +118,7 @@ const folder = mkdtempSync(join(tmpdir(), "ferrite-cost-"));
 process.once("exit", () => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }));
 for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => process.exit(2));
 try {
-  const rows = chooseRows();
+  const rows = selectRows(positionals);
   if (values.list) console.log(rows.map(({ name }) => name).join("\n"));
   else await (values.processes ? countProcesses : countInstructions)(rows, folder);
 } catch (error) {
