@@ -172,7 +172,7 @@ test.skipIf(canNotRun)(
     await kill(WEST);
     for (const pod of EAST) rmSync(join(directory, "data", pod), { recursive: true });
     install("ferrite", regionValues("east", "ferrite-west"));
-    await expectWaiting(EAST, "Looking for a cluster to join");
+    await expectWaiting(EAST, "has been in a cluster, so it waits to join that one");
     install("ferrite-west", regionValues("west", "ferrite"));
     await ready(WEST);
     await invite(EAST, WEST);
