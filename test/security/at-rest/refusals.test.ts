@@ -15,7 +15,7 @@ import {
   type AtRestCluster,
 } from "./at-rest-cluster.ts";
 
-const COUNTED = ["identity.json"];
+const COUNTED = ["disk-history.json", "identity.json"];
 
 let fixture: AtRestCluster;
 let dataDir: string;
@@ -32,7 +32,7 @@ afterAll(() => fixture.cluster.close());
 
 /**
  * Expects a start to fail, and returns its output. Only the files in `counted` may change. This exception is needed because the
- * node increments the start counter in identity.json before it reads its Raft log.
+ * node records its start in identity.json and disk-history.json before it reads its Raft log.
  */
 async function refusal(
   more: Readonly<Record<string, string>>,
