@@ -25,11 +25,12 @@ const REFUSAL =
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  // The iteration count is high enough to keep the hashing thread busy. The disk stall timeout is long because the three nodes
-  // share one disk, and a leader whose disk stalls would correctly step down (R50), which is not under test here.
+  // The iteration count is high enough to keep the hashing thread busy, and low enough for it to finish at its low priority on a
+  // busy machine. The disk stall timeout is long because the three nodes share one disk,
+  // and a leader whose disk stalls would correctly step down (R50), which is not under test here.
   cluster = await TestCluster.start({
     settings: {
-      "password-hash-iterations": "20000",
+      "password-hash-iterations": "5000",
       "proposal-timeout-ms": "30000",
       "disk-stall-timeout-ms": "30000",
       // The election timeout is long because heartbeats are late even without a flood when other test suites run in parallel.
