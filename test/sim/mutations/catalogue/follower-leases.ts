@@ -55,7 +55,7 @@ export const followerLeases: readonly Mutation[] = [
     ...ORIGIN,
     id: "C14-suspended",
     title: "A holder checks only its monotonic clock",
-    patches: [{ file: HOLDER, find: " || clock.nowMs() >= this.#expiresAtWallMs", replace: "" }],
+    patches: [{ file: HOLDER, find: "Math.abs(jumpMs) >", replace: "0 >" }],
     hunts: [inScenario("holder-suspended")],
   },
   {

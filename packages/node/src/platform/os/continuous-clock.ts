@@ -7,7 +7,8 @@
  *   wall clock                       ↑ jumps ahead on resume
  *
  * A jump of the cheap wall clock triggers a reading of the time since boot, which gives the length of the suspension.
- * If only the wall clock has jumped, it was set, and this clock is unaffected.
+ * If only the wall clock has jumped, it was set, and this clock is unaffected. A jump backwards counts too, because the
+ * clock may have been set back during a suspension.
  */
 import { uptime } from "node:os";
 
@@ -23,7 +24,7 @@ export interface TimeSources {
 /** The resolution of /proc/uptime on Linux. */
 export const BOOT_CLOCK_STEP_MS = 10;
 /**
- * A larger gain between two readings counts as a jump. The margin covers rounding to whole ms and the time between
+ * A larger gain or loss between two readings counts as a jump. The margin covers rounding to whole ms and the time between
  * reading two clocks.
  */
 const JUMP_MS = 10;
@@ -65,7 +66,7 @@ export class ContinuousClock {
   checkedMs(): number {
     const runningMs = this.#sources.runningMs();
     const wallAheadMs = this.#sources.wallMs() - runningMs;
-    if (wallAheadMs - this.#wallAheadMs > JUMP_MS) this.#lookAtBootClock();
+    if (Math.abs(wallAheadMs - this.#wallAheadMs) > JUMP_MS) this.#lookAtBootClock();
     this.#wallAheadMs = wallAheadMs;
     return runningMs + this.#suspendedMs;
   }

@@ -71,6 +71,13 @@ describe("the continuous clock (monotonic time that includes system suspensions)
     expect(clock.nowMs()).toBe(Math.floor(wallSetMs + runningMs));
   });
 
+  it("counts a suspension during which the wall clock was set back by more", () => {
+    const beforeMs = clock.checkedMs();
+    sleptMs += 60_000;
+    wallSetMs -= 3_600_000;
+    expect(clock.checkedMs() - beforeMs).toBeGreaterThanOrEqual(60_000 - LOST_MS_MAX);
+  });
+
   it("distinguishes a suspension from a simultaneous wall clock step", () => {
     sleptMs += MINUTE_MS;
     wallSetMs += 3_600_000;

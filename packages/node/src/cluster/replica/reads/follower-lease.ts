@@ -7,6 +7,8 @@ import { ReplicaPart } from "../context/context.ts";
 /** Writes wait for every holder, so a follower stops renewing this long after its last lease read. */
 export const LEASE_IDLE_MS_MAX = 10_000;
 const RENEWALS_PER_LEASE = 4;
+/** The clocks may diverge by this share of a lease. The leader waits a fifth longer than the holder, which also has to cover drift. */
+const JUMP_SHARE = 0.05;
 
 export class FollowerLease extends ReplicaPart<LeaseContext> {
   readonly #durationMsMax: number;
@@ -15,10 +17,10 @@ export class FollowerLease extends ReplicaPart<LeaseContext> {
   #sequence = 0;
   #isAwaitingGrant = false;
   #requestedAtMs = -Infinity;
-  #requestedAtWallMs = 0;
+  #requestedWallAheadMs = 0;
   #expiresAtMs = -Infinity;
-  /** The wall clock reveals a suspension that the monotonic clock has not counted yet. */
-  #expiresAtWallMs = 0;
+  /** The wall clock minus the monotonic one at the granted request. A change may be a suspension that the latter has not counted yet. */
+  #wallAheadMs = 0;
   #grantIndex: Index = 0;
 
   constructor(replica: LeaseContext) {
@@ -38,7 +40,9 @@ export class FollowerLease extends ReplicaPart<LeaseContext> {
     const { clock } = this.replica.ports;
     const nowMs = clock.monotonicMs();
     this.#wantedUntilMs = nowMs + LEASE_IDLE_MS_MAX;
-    if (nowMs >= this.#expiresAtMs || clock.nowMs() >= this.#expiresAtWallMs) return Infinity;
+    if (nowMs >= this.#expiresAtMs) return Infinity;
+    const jumpMs = clock.nowMs() - nowMs - this.#wallAheadMs;
+    if (Math.abs(jumpMs) > this.#durationMsMax * JUMP_SHARE) return Infinity;
     return Math.max(this.#grantIndex, core.durableIndex(), core.commitIndex());
   }
 
@@ -48,7 +52,9 @@ export class FollowerLease extends ReplicaPart<LeaseContext> {
     const intervalMs = this.#durationMsMax / (this.#isAwaitingGrant ? 1 : RENEWALS_PER_LEASE);
     if (nowMs - this.#requestedAtMs < intervalMs) return;
     this.#requestedAtMs = nowMs;
-    this.#requestedAtWallMs = this.replica.ports.clock.nowMs();
+    const { clock } = this.replica.ports;
+    // `nowMs` is from the start of the tick, which may have been a while ago.
+    this.#requestedWallAheadMs = clock.nowMs() - clock.monotonicMs();
     this.#isAwaitingGrant = this.#send(false);
   }
 
@@ -57,7 +63,7 @@ export class FollowerLease extends ReplicaPart<LeaseContext> {
     this.#isAwaitingGrant = false;
     if (durationMs > 0) {
       this.#expiresAtMs = this.#requestedAtMs + durationMs;
-      this.#expiresAtWallMs = this.#requestedAtWallMs + durationMs;
+      this.#wallAheadMs = this.#requestedWallAheadMs;
       this.#grantIndex = index;
     } else if (this.#expiresAtMs > -Infinity) {
       this.#release();
