@@ -47,8 +47,14 @@ export const followerLeases: readonly Mutation[] = [
   {
     ...ORIGIN,
     id: "C14-paused",
-    title: "A holder checks only its wall clock",
-    patches: [{ file: HOLDER, find: "nowMs >= this.#expiresAtMs || ", replace: "" }],
+    title: "A holder that was paused does not check whether its lease has expired",
+    patches: [
+      {
+        file: HOLDER,
+        find: "nowMs >= this.#expiresAtMs)",
+        replace: "this.#expiresAtMs === -Infinity)",
+      },
+    ],
     hunts: [inScenario("holder-paused")],
   },
   {
@@ -57,6 +63,13 @@ export const followerLeases: readonly Mutation[] = [
     title: "A holder checks only its monotonic clock",
     patches: [{ file: HOLDER, find: "Math.abs(jumpMs) >", replace: "0 >" }],
     hunts: [inScenario("holder-suspended")],
+  },
+  {
+    ...ORIGIN,
+    id: "C14-set-back",
+    title: "A holder ignores a wall clock that has fallen behind its monotonic clock",
+    patches: [{ file: HOLDER, find: "Math.abs(jumpMs) >", replace: "jumpMs >" }],
+    hunts: [inScenario("holder-set-back")],
   },
   {
     ...ORIGIN,

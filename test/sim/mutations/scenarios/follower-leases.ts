@@ -85,25 +85,28 @@ export const followerLeaseScenarios: readonly Scenario[] = [
     // cut a longer one short.
     { followerLeaseMsMax: 150 },
   ),
-  scenario(
-    "holder-paused",
-    "a holder is paused while its wall clock is set back",
-    (stage, { leader, holder }) => {
-      holder.pause();
-      holder.clock.jump(-5000);
-      writeThenRead(stage, leader, holder);
-    },
-  ),
-  scenario("holder-suspended", "a holder's machine is suspended", (stage, { leader, holder }) => {
-    stage.isolate(holder);
-    stage.run(5);
-    // Timers that fire on waking would notice the suspension, so the read comes before them.
+  scenario("holder-paused", "a holder is paused", (stage, { leader, holder }) => {
     holder.pause();
-    const sinceMs = stage.nowMs;
-    stage.write(leader);
-    holder.clock.woke(stage.nowMs - sinceMs);
-    stage.client.readByLease(holder);
+    writeThenRead(stage, leader, holder);
   }),
+  ...(
+    [
+      ["holder-suspended", "a holder's machine is suspended", 0],
+      ["holder-set-back", "a holder's machine is suspended, and its wall clock is set back", -5000],
+    ] as const
+  ).map(([name, title, jumpMs]) =>
+    scenario(name, title, (stage, { leader, holder }) => {
+      stage.isolate(holder);
+      stage.run(5);
+      // Timers that fire on waking would notice the suspension, so the read comes before them.
+      holder.pause();
+      const sinceMs = stage.nowMs;
+      stage.write(leader);
+      holder.clock.woke(stage.nowMs - sinceMs);
+      holder.clock.jump(jumpMs);
+      stage.client.readByLease(holder);
+    }),
+  ),
   scenario(
     "holder-lagging",
     "a holder keeps renewing its lease but receives no entries",
