@@ -43,6 +43,9 @@ export function differences(nodes: readonly SimNode[]): readonly string[] {
   return hashes.size === 1 ? [] : [`the nodes hold different states: ${statesOf(nodes)}`];
 }
 
+/** The facts also hold parts of the replica, which refer to each other, so only their plain fields are shown. */
 export function statesOf(nodes: readonly SimNode[]): string {
-  return JSON.stringify(nodes.map((node) => node.facts()));
+  const plainFields = (facts: object): object =>
+    Object.fromEntries(Object.entries(facts).filter(([, value]) => typeof value !== "object"));
+  return JSON.stringify(nodes.map((node) => plainFields(node.facts() ?? { isDown: true })));
 }
