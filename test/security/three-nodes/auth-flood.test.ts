@@ -26,8 +26,8 @@ const REFUSAL =
 let cluster: TestCluster;
 beforeAll(async () => {
   // The iteration count is high enough to keep the hashing thread busy, and low enough for it to finish at its low priority on a
-  // busy machine. The disk stall timeout is long because the three nodes share one disk,
-  // and a leader whose disk stalls would correctly step down (R50), which is not under test here.
+  // busy machine. The disk stall timeout is long because the three nodes share one disk, and a leader whose disk stalls would
+  // correctly step down (R50), which is not under test here.
   cluster = await TestCluster.start({
     settings: {
       "password-hash-iterations": "5000",
