@@ -72,6 +72,10 @@ export class SimNode {
     this.cold = new NodeCold(this, options);
   }
 
+  get diskSpeed(): SimNodeOptions["diskSpeed"] {
+    return this.#options.diskSpeed;
+  }
+
   get member(): Member {
     return this.#home.member;
   }

@@ -24,7 +24,7 @@ export interface DiskSpeed {
   /** Duration of one write, including its sync. */
   readonly syncMs: { readonly low: number; readonly high: number };
   /** Duration of one step of writing or reading a snapshot. */
-  readonly stepMs: number;
+  stepMs: number;
 }
 
 export interface LogObserver {

@@ -215,7 +215,7 @@ class World {
     });
     this.#evictions = new Evictions(apart(EVICTION_STREAM));
     this.#tiering =
-      tiering && cold ? new TieringPart(tiering, cold.watch, apart(TIERING_STREAM)) : null;
+      tiering && cold ? new TieringPart(tiering, cold, apart(TIERING_STREAM)) : null;
     this.#bank = new Bank(apart(BANK_STREAM));
     this.#queue = new QueueWorkers(apart(QUEUE_STREAM));
     this.#pubsub = new PubSubWorkload(apart(PUBSUB_STREAM));

@@ -30,7 +30,7 @@ import { COLD_DIRECTORY } from "./segment-paths.ts";
 export interface NodeTiering {
   readonly watch: ColdWatch;
   /** The mean duration of one operation on a segment's file. */
-  readonly stepMs: number;
+  stepMs: number;
 }
 
 type Schedule = Pick<Scheduler, "after">;

@@ -2,6 +2,7 @@
 import type { SimNode } from "../sim-node.ts";
 import { ColdClients, type ColdClientsOptions } from "./cold-clients.ts";
 import type { ColdWatch } from "./cold-watch.ts";
+import type { NodeTiering } from "./node-cold.ts";
 import { damageSegment, failSegments, healSegments, SEGMENT_DAMAGES } from "./segment-faults.ts";
 import { SettledFiles } from "./settled-files.ts";
 import { ROOMY_DISK_BYTES, type TieringShape } from "./tiering-shape.ts";
@@ -18,9 +19,16 @@ const VALUE_BYTES_MAX = 24 * 1024;
  */
 const BLOCKING_READS_MIN = 5;
 const BLOCKING_PART_MAX = 0.05;
+/**
+ * With `debug-spill-bytes`, each write stores its whole value again, and snapshots follow each other within 200 ms. The slowest disks
+ * can only just write those segments, or read the log again at that rate, so a node on them never makes up for a delay. They therefore
+ * become this fast when the faults end.
+ */
+const HEALED_STEP_MS_MAX = 0.5;
 
 export class TieringPart {
   readonly #shape: TieringShape;
+  readonly #segmentDisk: NodeTiering;
   readonly #watch: ColdWatch;
   readonly #options: ColdClientsOptions;
   readonly #clients: ColdClients;
@@ -32,14 +40,15 @@ export class TieringPart {
   #hasBegun = false;
   #isHealed = false;
 
-  constructor(shape: TieringShape, watch: ColdWatch, options: ColdClientsOptions) {
+  constructor(shape: TieringShape, tiering: NodeTiering, options: ColdClientsOptions) {
     this.#shape = shape;
-    this.#watch = watch;
+    this.#segmentDisk = tiering;
+    this.#watch = tiering.watch;
     this.#options = options;
     this.#clients = new ColdClients(options, shape.hasUndeclaredKeys, (text) =>
       this.#refused(text),
     );
-    this.#files = new SettledFiles(watch);
+    this.#files = new SettledFiles(tiering.watch);
     this.#victim = shape.hasVictim ? options.prng.pick(options.nodes) : null;
   }
 
@@ -56,7 +65,11 @@ export class TieringPart {
   /** Ends the faults of segments, and lifts the quota so that every write is served again. */
   heal(): void {
     this.#isHealed = true;
-    for (const node of this.#options.nodes) healSegments(node);
+    const { nodes } = this.#options;
+    for (const node of nodes) healSegments(node);
+    if (this.#shape.debugSpillBytes === 0) return;
+    for (const disk of [this.#segmentDisk, ...nodes.map(({ diskSpeed }) => diskSpeed)])
+      disk.stepMs = Math.min(disk.stepMs, HEALED_STEP_MS_MAX);
   }
 
   stop(): void {
