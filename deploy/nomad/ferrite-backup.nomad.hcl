@@ -30,7 +30,7 @@ variable "allow_plaintext" {
 }
 
 variable "memory" {
-  description = "Memory for the job, in MB. It loads each backup to verify it, so give it as much as a node."
+  description = "Memory for the job, in MB. See docs/operating/backups.md#memory-and-temporary-files."
   type        = number
   default     = 1024
 }

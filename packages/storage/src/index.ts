@@ -72,7 +72,7 @@ export {
 } from "./keyspace/cold/cold-segments.ts";
 export type { UseCounting } from "./keyspace/entries/access-clock.ts";
 export type { KeyPrefetcher } from "./keyspace/entries/key-prefetcher.ts";
-export { ValueType } from "./keyspace/values/value-type.ts";
+export { TYPE_MASK, ValueType } from "./keyspace/values/value-type.ts";
 export type { SketchType } from "./keyspace/values/strings.ts";
 export type { ListSide } from "./keyspace/values/list/lists.ts";
 export type { MemberList } from "./keyspace/values/member-list.ts";
@@ -83,6 +83,7 @@ export { defaultCollectionLimits } from "./keyspace/values/collection-limits.ts"
 export type { LexBound, RankRange } from "./keyspace/values/sorted-set/scored-member.ts";
 export { COLD_VALUE_BYTES_MIN } from "./keyspace/cold/cold-entries.ts";
 export type { PageRange, PageRun, RunLimits } from "./keyspace/cold/cold-pages.ts";
+export type { LeafRun } from "./keyspace/cold/lost-leaves.ts";
 export type { ColdName, ColdReadCounter } from "./keyspace/cold/cold-returns.ts";
 export { readStub, DATABASES, PARTITIONS } from "./keyspace/entries/entry-layout.ts";
 export {
@@ -111,7 +112,7 @@ export {
   type SnapshotRecord,
 } from "./keyspace/snapshot-reader.ts";
 export type { Journal, Restorable } from "./keyspace/journal.ts";
-export type { InvalidKey } from "./keyspace/restore-session.ts";
+export type { InvalidKey, RestoreOptions } from "./keyspace/restore-session.ts";
 export { beginStateHash, type KeyspaceHashWalk } from "./keyspace/state-hash.ts";
 export {
   CHUNK_BYTES,

@@ -193,7 +193,7 @@ describe.skipIf(canNotRun)("The Kubernetes manifests", () => {
           envFrom: [{ secretRef: { name: "own" } }],
         },
       ],
-      volumes: [{ secret: { items: [{ key: "ca.crt" }] } }],
+      volumes: [{ secret: { items: [{ key: "ca.crt" }] } }, { emptyDir: {} }],
     });
     expect(JSON.stringify(spec)).not.toContain("ferrite-auth");
   });

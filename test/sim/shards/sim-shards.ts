@@ -271,7 +271,7 @@ export class SimShards {
           genesis,
           self: node.member,
           logger: QUIET,
-          config: () => ({ replBacklogBytes: 0 }),
+          config: () => ({ dataDir: "", replBacklogBytes: 0 }),
           locationOf: () => undefined,
           damage: () => ({ damages: [], floor: null }),
         }),

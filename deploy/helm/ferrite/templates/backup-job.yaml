@@ -56,11 +56,12 @@ spec:
                 {{- if $backup.allowPlaintext }}
                 - --allow-plaintext
                 {{- end }}
-              {{- if not $backup.user }}
               env:
+                - { name: TMPDIR, value: /temporary }
+                {{- if not $backup.user }}
                 - name: FERRITE_PASSWORD
                   valueFrom: { secretKeyRef: { name: {{ include "ferrite.authSecret" . }}, key: password } }
-              {{- end }}
+                {{- end }}
               {{- with $backup.existingSecret }}
               envFrom: [{ secretRef: { name: {{ . }} } }]
               {{- end }}
@@ -68,7 +69,6 @@ spec:
                 {{- with $backup.resources }}{{ toYaml . | nindent 16 }}{{ else }}
                 requests: { cpu: 100m, memory: 256Mi }
                 {{- with dig "limits" "memory" "" ($.Values.resources | default dict) }}
-                # The job loads each backup to verify it, so it has the limit of a node.
                 limits: { memory: {{ . }} }
                 {{- end }}
                 {{- end }}
@@ -80,12 +80,14 @@ spec:
                 capabilities: { drop: [ALL] }
               volumeMounts:
                 - { name: ca, mountPath: /etc/ferrite/tls, readOnly: true }
+                - { name: temporary, mountPath: /temporary }
                 {{- if $backup.existingClaim }}
                 - { name: backups, mountPath: /backups }
                 {{- end }}
           volumes:
             - name: ca
               secret: { secretName: {{ include "ferrite.tlsSecret" . }}, items: [{ key: ca.crt, path: ca.crt }] }
+            - { name: temporary, emptyDir: {} }
             {{- with $backup.existingClaim }}
             - { name: backups, persistentVolumeClaim: { claimName: {{ . }} } }
             {{- end }}

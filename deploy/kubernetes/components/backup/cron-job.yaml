@@ -34,12 +34,12 @@ spec:
                 - --host=rediss://default@ferrite:6380
                 - --cacert=/etc/ferrite/tls/ca.crt
               env:
+                - { name: TMPDIR, value: /temporary }
                 - name: FERRITE_PASSWORD
                   valueFrom: { secretKeyRef: { name: ferrite-auth, key: password } }
               envFrom: [{ secretRef: { name: ferrite-backup } }]
               resources:
                 requests: { cpu: 100m, memory: 256Mi }
-                # The job loads each backup to verify it, so it has the limit of a node.
                 limits: { memory: 1Gi }
               # Only the image's own user can enter its default directory.
               workingDir: /
@@ -49,8 +49,10 @@ spec:
                 capabilities: { drop: [ALL] }
               volumeMounts:
                 - { name: ca, mountPath: /etc/ferrite/tls, readOnly: true }
+                - { name: temporary, mountPath: /temporary }
                 - { name: backups, mountPath: /backups }
           volumes:
             - name: ca
               secret: { secretName: ferrite-tls, items: [{ key: ca.crt, path: ca.crt }] }
+            - { name: temporary, emptyDir: {} }
             - { name: backups, persistentVolumeClaim: { claimName: ferrite-backups } }

@@ -25,7 +25,7 @@ encrypted if you supply a passphrase or key with --key-file, in ${KEY_VARIABLE},
 A cluster that is encrypted at rest needs such a key, or --allow-plaintext.
 
 The new backup is loaded, and read back from its destination. Only then does the command succeed and --keep delete
-older backups. If a value on disk is lost, the backup has all other keys, and the exit status is 1.
+older backups. If a value on disk is lost, the backup has all other data, and the exit status is 1.
 
 A sharded cluster is backed up through any node, into a folder with one file for each shard.
 
@@ -75,7 +75,7 @@ export function backupCommand(world: World, finish: Finish): Command {
       .option("--stale", "back up the node's local state, even if the cluster has no quorum", false)
       .option(
         "--checksums-only",
-        "read the new backup back without loading it, which needs little memory",
+        "read the new backup back without loading it, which saves CPU time",
         false,
       ),
   )

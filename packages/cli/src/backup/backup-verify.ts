@@ -26,8 +26,8 @@ interface Verified {
 }
 
 const NOTES = `
-The backup is read completely and loaded into memory, as in a restore, so this needs as much memory as a node.
-Every segment of cold values is checked too. To replay an archived log, the segments are copied to TMPDIR, encrypted.
+The backup is read completely, and every value and segment is checked. Large collections wait in TMPDIR, encrypted.
+Replaying an archived log needs as much memory as a node, and room in TMPDIR for the cold values.
 With --header-only, only the header is read, which needs no key.
 
 For a folder, the newest backup and the archived log after it are verified. For a sharded cluster, the files of all
@@ -62,7 +62,7 @@ export function backupVerify(world: World, finish: Finish): Command {
         );
         if (paths.length > 1 && !flags.json) world.print(`${printable(path)}:`);
         for (const line of resultLines(verified, flags, losses)) world.print(line);
-        if (losses.report(world, `a restore of ${printable(path)} gets all other keys`) !== 0)
+        if (losses.report(world, `a restore of ${printable(path)} gets all other data`) !== 0)
           status = 1;
         for (const { shard } of verified.shards ?? []) covered.add(siblingName(path, shard!.id));
       }

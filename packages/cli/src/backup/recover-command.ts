@@ -5,6 +5,7 @@
 import type { CommandPosition, Survivor, LogRest } from "@ferrite/node/backup";
 import { Command, Option, InvalidArgumentError } from "commander";
 import { wholeNumber } from "../connection/connection-options.ts";
+import { lossText } from "./losses.ts";
 import { CliError, badArgument } from "../errors.ts";
 import { readSettings, addSettingOptions } from "../start/given-settings.ts";
 import type { World } from "../world.ts";
@@ -185,6 +186,7 @@ export function survivorLines(survivor: Survivor): readonly string[] {
     const fix = problems.length > 0 ? "name another survivor with --values-from" : prefer;
     add("lost", `${lostKeys} keys, whose values on disk are unreadable: ${fix}`);
     add("lost keys", survivor.lostKeyList);
+    for (const part of survivor.lostParts) add("only a part", lossText(part));
   }
   for (const place of survivor.omitted)
     add("omitted", `the command at ${positionText(place)}, which needs an unreadable value`);

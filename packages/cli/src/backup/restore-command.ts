@@ -98,7 +98,7 @@ async function restore(world: World, path: string, options: RestoreFlags): Promi
       `start ${config.nodeName} on this directory, then add the other nodes: ferrite member ` +
         "add NAME",
     );
-    return losses.report(world, `${directory} has all other keys`);
+    return losses.report(world, `${directory} has all other data`);
   } catch (error) {
     throw toStartupError(error, config);
   } finally {

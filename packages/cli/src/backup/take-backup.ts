@@ -3,9 +3,7 @@ import { randomUUID } from "node:crypto";
 import {
   BackupError,
   totalSegmentBytes,
-  verificationBytesMax,
   holdsValue,
-  oncePerKey,
   isIntact,
   openBackup,
   readSegments,
@@ -17,7 +15,7 @@ import {
   type OnLost,
 } from "@ferrite/node/backup";
 import { CliError, badArgument } from "../errors.ts";
-import { bytesText, ProgressLine } from "../terminal/progress-line.ts";
+import { ProgressLine } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
 import {
   backupName,
@@ -45,11 +43,9 @@ export interface BackupFile {
   readonly sizeBytes: number;
   /** Null unless the backup shares segment files with others. */
   readonly added: AddedSegments | null;
-  /** True if the snapshot could not be loaded within the memory limit. */
-  readonly exceedsMemory: boolean;
 }
 
-interface PartWriting extends Pick<Writing, "place" | "secret" | "memoryBytesMax"> {
+interface PartWriting extends Pick<Writing, "place" | "secret" | "checksumsOnly"> {
   /** The generated name, which applies if `place` is a folder. */
   readonly name: string;
   readonly facts: BackupFacts;
@@ -67,8 +63,7 @@ export async function writePart(
   part: HeldPart,
   writing: PartWriting,
 ): Promise<BackupFile> {
-  const { place, secret, memoryBytesMax, onStored } = writing;
-  const onLost = oncePerKey(writing.onLost);
+  const { place, secret, checksumsOnly, onStored, onLost } = writing;
   const { session, held, cold, readSegment } = part;
   const segments = cold?.segments ?? [];
   const stubs = new SnapshotStubs(segments, () => readHeldBackup(session, held));
@@ -79,7 +74,6 @@ export async function writePart(
           ...writing,
           cold,
           readSegment,
-          onLost,
           stubsOf: (segment) => stubs.of(segment),
         });
   const inline = added === null ? segments : [];
@@ -89,19 +83,19 @@ export async function writePart(
     isInline: added === null,
   };
   const facts = segments.length === 0 ? writing.facts : { ...writing.facts, cold: coldFacts };
-  const outcome = { checksum: 0, exceedsMemory: false };
+  const outcome = { checksum: 0 };
   const noted = (piece: Buffer): Buffer => {
     outcome.checksum = crc32(piece, outcome.checksum);
     onStored(piece.length);
     return piece;
   };
   const body = async function* (): AsyncGenerator<Buffer> {
-    const check = memoryBytesMax === null ? null : new SnapshotCheck(facts, memoryBytesMax);
+    using check = checksumsOnly ? null : new SnapshotCheck(facts);
     for await (const piece of part.pieces) {
       check?.write(piece);
       yield noted(piece);
     }
-    outcome.exceedsMemory = check?.end() === false;
+    check?.end();
     for await (const { segment, bytes } of readSegments(inline, readSegment)) {
       for (const stub of isIntact(segment, bytes) ? [] : await stubs.of(segment)) {
         if (!holdsValue(bytes, stub)) onLost(stub);
@@ -112,7 +106,7 @@ export async function writePart(
   const bytes = writeBackup(facts, { pieces: body(), secret });
   if (place.kind === "stream") {
     const sizeBytes = await world.writeBytes(bytes);
-    return { path: null, facts, added, sizeBytes, exceedsMemory: outcome.exceedsMemory };
+    return { path: null, facts, added, sizeBytes };
   }
   const { store } = place;
   const name = place.name ?? writing.name;
@@ -129,7 +123,7 @@ export async function writePart(
       throw new CliError("damaged", text, { cause: error });
     }
   });
-  return { path, facts, added, sizeBytes, exceedsMemory: outcome.exceedsMemory };
+  return { path, facts, added, sizeBytes };
 }
 
 /** @throws BackupError, or the store's error */
@@ -172,7 +166,7 @@ export interface TakenBackup {
   readonly files: readonly BackupFile[];
   readonly isEncrypted: boolean;
   readonly losses: Losses;
-  /** False if the backup lacks values or was not loaded for lack of memory. It is stored, but replaces no older one. */
+  /** False if the backup lacks values. It is stored, but replaces no older one. */
   readonly isGood: boolean;
   /** The names of the old files that were removed. */
   readonly removed: readonly string[];
@@ -182,8 +176,7 @@ export interface TakenBackup {
 
 const NOT_COUNTED = "but it does not count as a success and replaces no older backup";
 
-/** `memoryBytesMax` is the limit for loading the snapshot. Null skips that check. */
-type Writing = BackupRequest & { readonly memoryBytesMax: number | null; readonly losses: Losses };
+type Writing = BackupRequest & { readonly losses: Losses };
 type Removed = Pick<TakenBackup, "removed" | "removedSegments">;
 
 /** @throws CliError, or a system error from the destination */
@@ -195,23 +188,12 @@ export function takeBackup(world: World, request: BackupRequest): Promise<TakenB
       parts.some(({ held }) => held.isEncryptedAtRest),
     );
     const losses = new Losses();
-    const memoryBytesMax = request.checksumsOnly ? null : verificationBytesMax();
-    const files = await withCliErrors(() =>
-      writeParts(world, { ...request, memoryBytesMax, losses }, parts),
-    );
-    const exceedsMemory = files.some((file) => file.exceedsMemory);
+    const files = await withCliErrors(() => writeParts(world, { ...request, losses }, parts));
     losses.report(
       world,
-      `the backup has all other keys, ${NOT_COUNTED}. Delete or overwrite the lost keys`,
+      `the backup has all other data, ${NOT_COUNTED}. Delete or overwrite the lost keys`,
     );
-    if (exceedsMemory) {
-      world.complain(
-        `ferrite: loading the backup needs more than the ${bytesText(memoryBytesMax!)} of memory ` +
-          `that this command may use; the backup is stored, ${NOT_COUNTED}. Give the command as ` +
-          "much memory as a node, or pass --checksums-only",
-      );
-    }
-    const isGood = losses.count === 0 && !exceedsMemory;
+    const isGood = losses.count === 0;
     const removed =
       retention === null || place.kind === "stream" || !isGood
         ? { removed: [], removedSegments: 0 }
@@ -225,7 +207,7 @@ export function takeBackup(world: World, request: BackupRequest): Promise<TakenB
 
 async function writeParts(
   world: World,
-  { place, secret, memoryBytesMax, losses: { onLost } }: Writing,
+  { place, secret, checksumsOnly, losses: { onLost } }: Writing,
   parts: readonly HeldPart[],
 ): Promise<readonly BackupFile[]> {
   const ids = parts.flatMap(({ shard }) => shard?.record.id ?? []);
@@ -254,7 +236,7 @@ async function writeParts(
     const shard = id === undefined ? {} : { shard: { id, set, ids } };
     const facts = { ...factsOf(part, world.version), ...shard };
     const name = backupName(first.clusterId, first.index, nowMs, id);
-    const writing = { place, name, facts, secret, memoryBytesMax, onStored, onLost };
+    const writing = { place, name, facts, secret, checksumsOnly, onStored, onLost };
     files.unshift(await writePart(world, part, writing));
   }
   return files;

@@ -1,4 +1,6 @@
 /** `ferrite export`: writes the cluster's keys to an RDB file that Redis can load. */
+import { tmpdir } from "node:os";
+import { dirname } from "node:path";
 import { Readable } from "node:stream";
 import type { Omission } from "@ferrite/node/backup";
 import { ANY_REDIS, OLDEST_SERVERS, type RdbTarget } from "@ferrite/node/rdb";
@@ -114,12 +116,14 @@ export function exportCommand(world: World, finish: Finish): Command {
         const part = kind === "key" ? "" : "a part of ";
         leftOutKeys.push(`${part}${keyText(key.name)} (${key.type}) in database ${key.database}`);
       };
-      const options = { ...flags, target, onOmitted, losses };
+      const path = place.kind === "stream" ? null : place.store.pathOf(place.name ?? FILE_DEFAULT);
+      // The file's own folder has room for data of this size, whereas TMPDIR is often in memory.
+      const temporary = path === null || file.startsWith("s3://") ? tmpdir() : dirname(path);
+      const options = { ...flags, target, onOmitted, losses, temporary };
       const exported =
         backup === undefined
           ? await exportCluster(world, options, write)
           : await exportBackup(world, backup, options, write);
-      const path = place.kind === "stream" ? null : place.store.pathOf(place.name ?? FILE_DEFAULT);
       const userNotes =
         flags.users === undefined ? [] : await writeUsers(world, flags.users, exported, target);
       const lines = flags.json
@@ -140,7 +144,7 @@ export function exportCommand(world: World, finish: Finish): Command {
         if (place.kind === "stream") world.complain(line);
         else world.print(line);
       }
-      const status = losses.report(world, "the file has all other keys");
+      const status = losses.report(world, "the file has all other data");
       finish(
         status === 0 && (exported.omissions.text !== "" || userNotes.length > 0)
           ? INCOMPLETE

@@ -4,15 +4,17 @@ import {
   openState,
   OmissionCounts,
   snapshotRdbPieces,
+  spareMemoryBytes,
   totalSegmentBytes,
   type BackupState,
   type OpenBackup,
+  type RdbTotals,
   type ReadSegment,
   type SnapshotSource,
   type Omission,
   type UserTableRecord,
 } from "@ferrite/node/backup";
-import { OLDEST_SERVERS, type RdbTarget } from "@ferrite/node/rdb";
+import type { RdbTarget } from "@ferrite/node/rdb";
 import { withCliErrors } from "../backup/backup-problem.ts";
 import { readPlace, type SourceFlags } from "../backup/backup-location.ts";
 import { ArchiveSecrets, openShardPart, segmentFolderOf } from "../backup/stored-backup.ts";
@@ -30,6 +32,8 @@ export interface ExportOptions {
   readonly onOmitted: (omission: Omission) => void;
   /** Receives the keys whose cold values are unreadable. */
   readonly losses: Losses;
+  /** The folder for the temporary file. */
+  readonly temporary: string;
 }
 
 /** Writes the file to its destination and resolves with its size. */
@@ -97,18 +101,17 @@ interface State {
 async function exportState(
   world: World,
   { states, index, totalBytes }: State,
-  { target, onOmitted, losses }: ExportOptions,
+  { target, onOmitted, losses, temporary }: ExportOptions,
   write: WriteFile,
 ) {
   using line = new ProgressLine(world.screens.notices);
   let doneBytes = 0;
-  const written = { key: 0, library: 0 };
-  let hasJson = false;
-  let since = OLDEST_SERVERS[target.server];
+  let totals: RdbTotals | undefined;
   let users: UserTableRecord | undefined;
   const omissions = new OmissionCounts();
-  const show = (progress = ""): void =>
-    line.show(() => ({ doneBytes, totalBytes, note: `${written.key} keys${progress}` }));
+  const note = (): string =>
+    [`${totals?.keys ?? 0} keys`, totals?.progress ?? []].flat().join(", ");
+  const show = (): void => line.show(() => ({ doneBytes, totalBytes, note: note() }));
   const read = async function* (pieces: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
     for await (const piece of pieces) {
       doneBytes += piece.length;
@@ -133,16 +136,19 @@ async function exportState(
     ["ferrite-index", String(index)],
     ["ctime", String(seconds)],
   ]);
-  const pieces = snapshotRdbPieces(sources(), {
+  const options = {
     target,
     facts,
+    temporary,
+    keepsAlive: false,
+    freeMemoryBytes: spareMemoryBytes(),
+  };
+  const pieces = snapshotRdbPieces(sources(), options, {
     onLost: losses.onLost,
     onUsers: (record) => (users = record),
-    onProgress: (elements, noun) => show(`, ${elements} elements of a ${noun}`),
-    onWritten: (kind, version, type) => {
-      hasJson ||= type === "ReJSON-RL";
-      written[kind]++;
-      since = Math.max(since, version);
+    onTotals: (latest) => {
+      totals = latest;
+      show();
     },
     onOmitted: (omission) => {
       omissions.add(omission);
@@ -150,7 +156,7 @@ async function exportState(
     },
   });
   const sizeBytes = await write(pieces);
-  const { key: keys, library: libraries } = written;
+  const { keys, libraries, since, hasJson } = totals!;
   return {
     keys,
     libraries,

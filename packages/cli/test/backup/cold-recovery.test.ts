@@ -242,6 +242,10 @@ describe("ferrite recover", () => {
     expect(world.output).toMatch(/^omitted +the command at \d+\.\d+/m);
     const contents = await tiered.contentsOf("lacking", settings);
     expect(Object.keys(contents).length).toBeGreaterThan(0);
-    expect(await tiered.expected()).toMatchObject(contents);
+    const expected = await tiered.expected();
+    const parts = world.output.matchAll(/^only a part +.* of key "(.*)" in database (\d+)$/gm);
+    expect(new Set(Object.keys(contents).filter((key) => contents[key] !== expected[key]))).toEqual(
+      new Set(parts.map(([, name, database]) => `${database} ${name}`)),
+    );
   });
 });

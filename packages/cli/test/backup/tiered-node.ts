@@ -134,6 +134,11 @@ export class TieredNode {
     return contentsAt(this.#reference!.port);
   }
 
+  /** Changes only what `expected` returns. */
+  async writeToReference(requests: readonly (readonly string[])[]): Promise<void> {
+    await askNode(this.#reference!.port, ...requests);
+  }
+
   open(name: string, settings: Settings = {}): Promise<OneNode> {
     const location = { dir: join(this.folder, name), "node-name": "n1" };
     return OneNode.start(() => Promise.resolve({ ...location, ...settings }));

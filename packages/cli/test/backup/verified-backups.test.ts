@@ -53,10 +53,13 @@ function overwrite(path: string, at: number, change: (bytes: Buffer) => unknown)
 
 const flipBit = (bytes: Buffer): number => (bytes[0] ^= 1);
 
-/** Returns the lost keys named in the error output, each as "<database> <key>", the format that `contentsAt` uses. */
+/** Returns the lost keys named in the error output, each as "<database> <key>", the format that `contentsAt` uses. A lost range follows it. */
 function lostKeysIn(errors: string): string[] {
-  const matches = errors.matchAll(/lost key "(.*)" in database (\d+)/g);
-  return Array.from(matches, ([, name, database]) => `${database} ${name}`).toSorted();
+  const matches = errors.matchAll(/lost (?:(.*) of )?key "(.*)" in database (\d+)/g);
+  return Array.from(
+    matches,
+    ([, range, name, database]) => `${database} ${name}${range ? `: ${range}` : ""}`,
+  ).toSorted();
 }
 
 async function expectedWithout(lost: readonly string[]): Promise<Contents> {
@@ -213,14 +216,11 @@ describe("when the node's own data is intact", () => {
     expect(existsSync(join(tiered.folder, "invalid.rdb"))).toBe(false);
   });
 
-  it("a backup that is too large to verify in memory fails and prunes nothing, unless --checksums-only is given", async () => {
+  it("a backup is verified and counts as a success although no memory is free", async () => {
     await backUp(["small/"]);
     const reports = watchReports();
     vi.spyOn(process.memoryUsage, "rss").mockReturnValue(Number.MAX_SAFE_INTEGER);
-    const large = await backUp(["small/", "--keep", "1"]);
-    expect(large.errors).toContain("or pass --checksums-only");
-    expect([large.status, reports(), filesIn("small", ".backup").length]).toEqual([1, 0, 2]);
-    const { status } = await backUp(["small/", "--keep", "1", "--checksums-only"]);
+    const { status } = await backUp(["small/", "--keep", "1"]);
     expect([status, reports(), filesIn("small", ".backup").length]).toEqual([0, 1, 1]);
   });
 
@@ -354,16 +354,24 @@ describe("when one value is corrupt on the node's disk", () => {
     expect(await imported("deleted.rdb")).toEqual(await tiered.expected());
   });
 
-  it("a collection that is corrupt in several places is reported as one lost key", async () => {
+  it("a list that is corrupt in several pages loses only their elements, and counts as one key", async () => {
     for (const at of [0, 11]) loseValue("a:queue", valueOf(valueOf(`a queue ${at}`, 40), 6000));
+    const lost = lostKeysIn(await tiered.failure(["export", "pages.rdb", "--port", tiered.port]));
+    const ranges = lost.map((text) => /^0 a:queue: elements? (\d+)(?: to (\d+))?$/.exec(text)!);
+    const ranks = Array.from({ length: 12 }, (_, at) => at).filter((rank) =>
+      ranges.some(([, first, last = first]) => rank >= Number(first) && rank <= Number(last)),
+    );
+    expect([ranks[0], ranks.at(-1), ranks.length <= 4]).toEqual([0, 11, true]);
+    await tiered.writeToReference([
+      ...ranks.map((rank) => ["LSET", "a:queue", `${rank}`, "lost"]),
+      ["LREM", "a:queue", "0", "lost"],
+    ]);
+    expect(await imported("pages.rdb")).toEqual(await tiered.expected());
     for (const target of ["pages/", "pages.backup"]) {
       const { errors, report } = await backUp([target]);
-      expect([lostKeysIn(errors), report["lost_keys"]]).toEqual([["0 a:queue"], 1]);
-      expect(await salvage(target)).toEqual(["0 a:queue"]);
+      expect([lostKeysIn(errors), report["lost_keys"]]).toEqual([lost, 1]);
+      expect(await salvage(target)).toEqual(lost);
     }
-    const errors = await tiered.failure(["export", "pages.rdb", "--port", tiered.port]);
-    expect(lostKeysIn(errors)).toEqual(["0 a:queue"]);
-    expect(await imported("pages.rdb")).toEqual(await expectedWithout(["0 a:queue"]));
   });
 });
 
@@ -421,5 +429,5 @@ it("the report of lost keys lists a limited number of names and reasons, and say
   expect(losses.report(world, "the rest is saved")).toBe(1);
   expect(lostKeysIn(world.errors)).toHaveLength(NAMED_KEYS_MAX);
   expect(world.errors.match(/reason/g)).toHaveLength(PROBLEMS_MAX);
-  expect(world.errors).toContain("2 more lost keys");
+  expect(world.errors).toContain("2 more losses");
 });

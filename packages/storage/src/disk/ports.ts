@@ -1,6 +1,7 @@
 /** The replica's interface to the disk. It uses callbacks instead of promises, so that the simulator decides when each one runs. */
 import type { AtRestKeys } from "./encryption/file-envelope.ts";
 import type { Shortage } from "./errors.ts";
+import type { FileOwner } from "./formats/file-header.ts";
 import type { Entry, HardState, Index, LogPosition, SnapshotMeta, Term } from "@ferrite/raft";
 import type { ColdSegment } from "../keyspace/cold/cold-segments.ts";
 
@@ -142,11 +143,18 @@ export interface SegmentRange {
   readonly ignoresHeader?: boolean;
 }
 
+export interface ColdLocation extends FileOwner {
+  readonly directory: string;
+  readonly encryption: AtRestKeys | null;
+}
+
 /**
  * A file's name holds all three fields of its `ColdSegment`, so a file with other contents never passes for it. Reads
  * return plaintext in a Buffer of its own. They authenticate encrypted blocks, but checksums are the caller's to verify.
  */
 export interface ColdStore {
+  /** With this, another thread can open the same files. */
+  readonly location: ColdLocation;
   /** The segments that have a durable file. It does no I/O. */
   list(): readonly ColdSegment[];
   /** The total size of their files. */

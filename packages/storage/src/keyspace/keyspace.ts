@@ -414,7 +414,7 @@ export class Keyspace extends KeyspaceReader {
     this.#requireEmpty();
     return new RestoreSession(options, {
       keys: this.live,
-      pages: this.#pages.live,
+      pages: this.#pages,
       segments: this.cold.segments,
       settle: (onInvalid) => {
         settleRestoredPages(this.live, this.#pages, this.#collections, onInvalid);

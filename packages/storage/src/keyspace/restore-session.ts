@@ -7,6 +7,7 @@ import {
   DATABASES,
   type Stub,
 } from "./entries/entry-layout.ts";
+import { BLOCK_BYTES_MAX } from "./entries/arena.ts";
 import { KeyspaceError, treeAssertion, treeProblem } from "./entries/errors.ts";
 import { HAS_PAGES, type LiveEntries } from "./entries/live-entries.ts";
 import type { EntryRef } from "./entries/ports.ts";
@@ -34,15 +35,22 @@ export interface InvalidKey {
 export interface RestoreOptions {
   /** Receives the records of resident strings, which are then not stored. A record is valid only during the call. */
   readonly takeString?: ((record: Readonly<SnapshotRecord>) => void) | undefined;
-  /** Stores resident strings with empty values, which is enough to verify a snapshot. */
-  readonly emptiesStrings?: boolean;
+  /** Stores each resident value without pages as an empty string once it is validated, which is enough to verify a snapshot. */
+  readonly emptiesValues?: boolean;
+  /** Receives each other key without pages once it is stored. If it returns true, the key is removed again. */
+  readonly takeKey?: (ref: EntryRef) => boolean;
+  /**
+   * While this returns true, resident pages are *spooled*: they go to new segments, from which they are validated like resident ones.
+   * Such a keyspace serves a tool that reads it. It is not the state of a node.
+   */
+  readonly isShort?: () => boolean;
   /** With this, the snapshot is loaded without its invalid keys. Without it, they fail the restore. */
   readonly onInvalid?: ((key: InvalidKey) => void) | undefined;
 }
 
 export interface RestoreTargets {
   readonly keys: LiveEntries;
-  readonly pages: LiveEntries;
+  readonly pages: Pages;
   readonly segments: ColdSegments;
   /** Rebuilds what is derived from the values if it is wrong, and removes invalid collections. */
   readonly settle: (onInvalid: (ref: EntryRef, problem: string) => void) => void;
@@ -62,12 +70,23 @@ export class RestoreSession {
 
   /** The target stores must be empty. */
   constructor(
-    { takeString, emptiesStrings = false, onInvalid }: RestoreOptions,
+    { takeString, emptiesValues = false, takeKey, isShort, onInvalid }: RestoreOptions,
     targets: RestoreTargets,
   ) {
     this.#onInvalid = onInvalid;
     this.#targets = targets;
-    const { keys, pages } = targets;
+    const { keys, segments } = targets;
+    const pages = targets.pages.live;
+    /** `ref` is 0 for a duplicate key. */
+    const stored = (ref: EntryRef): boolean => {
+      if (takeKey === undefined || ref === 0) return ref !== 0;
+      const { entries } = keys.store;
+      if ((entries.typeByte(ref) & HAS_PAGES) !== 0 || !takeKey(ref)) return true;
+      // The segment must outlive this key, because later stubs may name it.
+      if (entries.wide.isCold(ref)) segments.retain(entries.wide.stubOf(ref));
+      keys.inDatabase(entries.databaseOf(ref), () => keys.forget(ref));
+      return true;
+    };
     this.#reader = new SnapshotReader({
       onStart: (entryCount, isPages) => (isPages ? pages : keys).store.index.expect(entryCount),
       onEnd: () => {
@@ -76,17 +95,20 @@ export class RestoreSession {
       },
       onRecord: (record) => {
         const { typeByte, buffer, keyEnd, valueEnd } = record;
-        if (record.isPage) return addPage(pages, record, targets.segments);
+        if (record.isPage) return addPage(targets, record, isShort);
         if (record.isCold) {
-          const stub = stubOf(record, targets.segments);
-          if (stub !== null) return addCold(keys, record, stub);
+          const stub = stubOf(record, segments);
+          if (stub !== null) return stored(addCold(keys, record, stub));
           return this.#reject(record, "its cold value lies in no segment");
         }
         if (!isWellPacked(typeByte, buffer, keyEnd, valueEnd)) {
           return this.#reject(record, "its elements cannot be read");
         }
-        if (emptiesStrings && isString(typeByte)) record.valueEnd = keyEnd;
-        if (takeString === undefined || !isString(typeByte)) return add(keys, record);
+        if (emptiesValues && (typeByte & HAS_PAGES) === 0) {
+          record.typeByte = STRING_TYPE_BYTE;
+          record.valueEnd = keyEnd;
+        }
+        if (takeString === undefined || !isString(typeByte)) return stored(add(keys, record));
         if (record.database < DATABASES) takeString(record);
         return true;
       },
@@ -158,33 +180,54 @@ function invalidValues(keys: readonly InvalidKey[]): KeyspaceError {
   );
 }
 
-function addPage(pages: LiveEntries, record: SnapshotRecord, segments: ColdSegments): boolean {
-  if (record.keyEnd - record.keyStart !== PAGE_ID_BYTES)
+/** A shorter page would free little more memory than its stub takes. */
+const SPOOLED_BYTES_MIN = 128;
+const SPOOL_SEGMENT_BYTES: number = 4 * 1024 * 1024;
+
+/** Returns false for a duplicate page. */
+function addPage(
+  { pages, segments }: RestoreTargets,
+  record: SnapshotRecord,
+  isShort: RestoreOptions["isShort"],
+): boolean {
+  const { buffer, keyStart, keyEnd, valueEnd } = record;
+  if (keyEnd - keyStart !== PAGE_ID_BYTES)
     throw new KeyspaceError("RESTORE_MALFORMED", "a page has no number");
-  if (!record.isCold) return put(pages, record);
-  const id = readPageId(record.buffer, record.keyStart);
-  const stub = id === BOOKS || isCalendarPage(id) ? null : stubOf(record, segments);
-  // An invalid page is omitted, so that the validation of the trees names its key.
-  return stub === null || addCold(pages, record, stub);
+  const id = readPageId(buffer, keyStart);
+  const mayMove = id !== BOOKS && !isCalendarPage(id);
+  if (record.isCold) {
+    const stub = mayMove ? stubOf(record, segments) : null;
+    // An invalid page is omitted, so that the validation of the trees names its key.
+    return stub === null || addCold(pages.live, record, stub) !== 0;
+  }
+  if (isShort === undefined || !mayMove || valueEnd - keyEnd < SPOOLED_BYTES_MIN || !isShort())
+    return put(pages.live, record) !== 0;
+  const { openId, openBytes } = segments;
+  pages.isSpooled ??= ({ segmentId, offsetBytes }) =>
+    segmentId > openId || (segmentId === openId && offsetBytes >= openBytes);
+  // The open segment is sealed only after it has got a page, because an unused one would be dropped before the stubs that name it arrive.
+  const roomBytes = Math.max(SPOOL_SEGMENT_BYTES, openBytes + valueEnd - keyEnd);
+  const stub = segments.append(buffer.subarray(keyEnd, valueEnd), roomBytes);
+  const isNew = addCold(pages.live, record, stub) !== 0;
+  if (segments.openBytes + BLOCK_BYTES_MAX > SPOOL_SEGMENT_BYTES) segments.seal();
+  return isNew;
 }
 
-/** Returns false for a duplicate key. */
-function add(live: LiveEntries, record: SnapshotRecord): boolean {
+/** Returns 0 for a duplicate key. */
+function add(live: LiveEntries, record: SnapshotRecord): EntryRef {
   return record.database === 0 ? put(live, record) : putInDatabase(live, record);
 }
 
 /** Separate from `add`, where the closure would cost an allocation for every record. */
-function putInDatabase(live: LiveEntries, record: SnapshotRecord): boolean {
+function putInDatabase(live: LiveEntries, record: SnapshotRecord): EntryRef {
   return live.inDatabase(record.database, () => put(live, record));
 }
 
-function put(live: LiveEntries, record: SnapshotRecord): boolean {
+function put(live: LiveEntries, record: SnapshotRecord): EntryRef {
   const { typeByte, expireAtMs, buffer, keyStart, keyEnd, valueEnd } = record;
   const { hasher, store } = live;
   const hash = hasher.hash(buffer, keyStart, keyEnd);
-  if (store.index.find(hash, buffer, keyStart, keyEnd) !== 0) {
-    return false;
-  }
+  if (store.index.find(hash, buffer, keyStart, keyEnd) !== 0) return 0;
   const made = live.make(typeByte, buffer, keyStart, keyEnd, valueEnd - keyEnd, expireAtMs, 0);
   const { entries } = store;
   const length = valueEnd - keyEnd;
@@ -199,7 +242,7 @@ function put(live: LiveEntries, record: SnapshotRecord): boolean {
       entries.valueStart(made),
     );
   store.index.insert(hash, made);
-  return true;
+  return made;
 }
 
 /** Returns null unless the record holds a valid stub. */
@@ -210,19 +253,18 @@ function stubOf(record: SnapshotRecord, segments: ColdSegments): Stub | null {
   return stub !== null && segments.covers(stub) ? stub : null;
 }
 
-/** Returns false for a duplicate key. */
-function addCold(live: LiveEntries, record: SnapshotRecord, stub: Stub): boolean {
+/** Returns 0 for a duplicate key. */
+function addCold(live: LiveEntries, record: SnapshotRecord, stub: Stub): EntryRef {
   const { typeByte, buffer, keyStart, keyEnd } = record;
   const { entries, index, volatile } = live.store;
   const hash = live.hasher.hash(buffer, keyStart, keyEnd);
   const { database, expireAtMs } = record;
-  if (live.inDatabase(database, () => index.find(hash, buffer, keyStart, keyEnd)) !== 0)
-    return false;
+  if (live.inDatabase(database, () => index.find(hash, buffer, keyStart, keyEnd)) !== 0) return 0;
   const fields = { database, typeByte, epoch: live.epochs.current, accessClock: 0, expireAtMs };
   const made = entries.createWide(fields, buffer, keyStart, keyEnd, stub);
   if (expireAtMs !== 0) volatile.add(made, expireAtMs);
   index.insert(hash, made);
-  return true;
+  return made;
 }
 
 function isString(typeByte: number): boolean {
@@ -329,7 +371,7 @@ function countBelow(pages: Pages, root: number, rootHeight: number): number {
     const ref = pages.lookup(next.id);
     demand(ref !== 0 && count + left.length <= pages.count, "name a page that is missing");
     if (next.height === 0) continue;
-    demand(!entries.wide.isCold(ref), "name an inner page that is cold");
+    demand(!pages.wasCold(ref), "name an inner page that is cold");
     const buffer = entries.valueBuffer(ref);
     const start = entries.valueStart(ref);
     const end = start + entries.valueLength(ref);

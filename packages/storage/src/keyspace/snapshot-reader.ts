@@ -24,11 +24,12 @@ export class SnapshotRecord {
 
 export interface SnapshotReaderOptions {
   /** Called before the keys and again before the pages. `entryCount` is the declared number and must not be trusted. */
-  readonly onStart: (entryCount: number, isPages: boolean) => void;
+  readonly onStart?: (entryCount: number, isPages: boolean) => void;
   /** Stores an entry. Returns false for a duplicate key. */
   readonly onRecord: (record: SnapshotRecord) => boolean;
-  readonly onEnd: () => void;
-  readonly isKnownType: (typeByte: number, isPage: boolean) => boolean;
+  readonly onEnd?: () => void;
+  /** Default: every type is. */
+  readonly isKnownType?: (typeByte: number, isPage: boolean) => boolean;
 }
 
 const PART_BYTES_MIN = 256;
@@ -152,7 +153,7 @@ export class SnapshotReader {
       version < format.FORMAT_VERSION_WITHOUT_FLUSHED_KEYS || isPage ? 1 : databases;
     this.#entryCount = Number(buffer.readBigUInt64LE(start + format.OFFSET_COUNT));
     this.#recordCount = 0;
-    this.#options.onStart(this.#entryCount, this.#record.isPage);
+    this.#options.onStart?.(this.#entryCount, this.#record.isPage);
     this.#expectRecord();
   }
 
@@ -182,7 +183,7 @@ export class SnapshotReader {
     const valueLength = buffer.readUInt32LE(start + format.OFFSET_VALUE_LENGTH);
     record.typeByte = buffer[start + format.OFFSET_TYPE]!;
     record.expireAtMs = hasExpiry ? buffer.readDoubleLE(start + format.OFFSET_EXPIRY) : 0;
-    if (!this.#options.isKnownType(record.typeByte, record.isPage)) {
+    if (this.#options.isKnownType?.(record.typeByte, record.isPage) === false) {
       throw malformed(`it has a value of unknown type ${record.typeByte}`);
     }
     if (keyLength > KEY_BYTES_MAX) {
@@ -230,7 +231,7 @@ export class SnapshotReader {
       return;
     }
     this.#state = "end";
-    this.#options.onEnd();
+    this.#options.onEnd?.();
   }
 }
 

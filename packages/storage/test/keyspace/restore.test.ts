@@ -103,10 +103,10 @@ describe("restoring a keyspace", () => {
     }
   });
 
-  it("discards the contents of string values if emptiesStrings is set, and still detects a duplicate key", () => {
+  it("discards the contents of string values if emptiesValues is set, and still detects a duplicate key", () => {
     const key = record("a", "value");
     const keyspace = new Keyspace({ hashSeed: 7 });
-    const session = keyspace.restore({ emptiesStrings: true });
+    const session = keyspace.restore({ emptiesValues: true });
     session.write(Buffer.concat([start(2), key]));
     const lengths: number[] = [];
     keyspace.scanAll(0n, 10, 0, (ref) => lengths.push(keyspace.valueLength(ref)));

@@ -14,16 +14,15 @@ export {
   type BackupState,
   type StoredSegment,
 } from "./backup-segments.ts";
-export { OfflineSegments, salvageSegments } from "./offline-segments.ts";
+export { OfflineSegments } from "./offline-segments.ts";
+export { salvageSegments } from "./salvage.ts";
+export type { LostKey, OnLost } from "../export/lost-values.ts";
 export {
   gather,
   holdsValue,
-  oncePerKey,
   isIntact,
   readSegments,
   totalSegmentBytes,
-  type LostKey,
-  type OnLost,
   type ReadSegment,
 } from "../export/segment-reading.ts";
 export { BackupError } from "../export/errors.ts";
@@ -38,13 +37,7 @@ export {
 export type { CommandPosition, LogRest } from "./survivor.ts";
 export { Recovery } from "./recover-survivor.ts";
 export { ScratchState } from "./loaded-state.ts";
-export {
-  keyCountProblem,
-  SnapshotCheck,
-  verificationBytesMax,
-  SnapshotStubs,
-  type KeyStub,
-} from "./snapshot-check.ts";
+export { keyCountProblem, SnapshotCheck, SnapshotStubs, type KeyStub } from "./snapshot-check.ts";
 export { shardSetProblem } from "./shard-set.ts";
 export {
   readColdFacts,
@@ -56,10 +49,8 @@ export {
 } from "../export/state-head.ts";
 export type { UserTableRecord } from "@ferrite/acl";
 export { exportUsers } from "../export/exported-users.ts";
-export {
-  OmissionCounts,
-  snapshotRdbPieces,
-  type Omission,
-  type SnapshotSource,
-} from "../export/snapshot-rdb.ts";
+export { OmissionCounts, type Omission } from "../export/omissions.ts";
+export type { RdbTotals } from "../export/rdb-conversion.ts";
+export { snapshotRdbPieces, type SnapshotSource } from "../export/snapshot-rdb.ts";
+export { spareMemoryBytes } from "../../platform/os/memory-limit.ts";
 export type { Survivor } from "./survivor.ts";

@@ -3,13 +3,13 @@
  * result is the cluster's state at that position.
  */
 import type { SnapshotMeta, Configuration, Entry } from "@ferrite/raft";
-import type { ColdSegment, ColdValues, InvalidKey } from "@ferrite/storage";
+import type { ColdSegment, ColdValues, RestoreOptions } from "@ferrite/storage";
 import { createCommandTable } from "../../server/commands/all-commands.ts";
 import type { Member } from "../../engine/membership/member.ts";
 import { accessPorts } from "../startup/boot/access-ports.ts";
 import { keyspaceSeed } from "../startup/identity/identity.ts";
 import type { ApplyListener } from "../../engine/state-machine/apply-listener.ts";
-import { SnapshotReader } from "../../engine/state-machine/snapshot-format.ts";
+import { readRecords } from "../export/state-head.ts";
 import { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import { sha1 } from "../../platform/os/sha1.ts";
 import { OverBudget } from "../../engine/commands/views/budget-view.ts";
@@ -66,20 +66,15 @@ export function sealedSegments({ keyspace }: StateMachine): readonly ColdSegment
   return Array.from(keyspace.cold.segments.sealed.values(), ({ segment }) => segment);
 }
 
-/** Loads a snapshot's body, with `onInvalid` also if some of its values are invalid. @throws ReplicaError, KeyspaceError */
-export async function loadState(
+/** Loads a snapshot's body. @throws ReplicaError, KeyspaceError */
+export function loadState(
   machine: StateMachine,
   at: Omit<SnapshotMeta, "sizeBytes">,
   pieces: AsyncIterable<Buffer>,
-  onInvalid?: (key: InvalidKey) => void,
+  options: RestoreOptions = {},
 ): Promise<void> {
-  const reader = new SnapshotReader(
-    machine.keyspace,
-    (header) => machine.restoreHeader(header, at),
-    onInvalid,
-  );
-  for await (const piece of pieces) reader.write(piece);
-  reader.end();
+  const records = machine.keyspace.restore(options);
+  return readRecords(pieces, records, (header) => machine.restoreHeader(header, at));
 }
 
 /** Skips the entries that are already applied. */

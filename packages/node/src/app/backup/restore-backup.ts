@@ -1,25 +1,32 @@
 /** Restores a backup, and the archived log after it, as the data directory of a new cluster. */
 import { rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { basename } from "node:path";
-import { lockDataDirectory, NodeFileSystem, decodeEntries, KeyspaceError } from "@ferrite/storage";
+import {
+  lockDataDirectory,
+  NodeFileSystem,
+  decodeEntries,
+  KeyspaceError,
+  segmentsOf,
+  type ColdSegment,
+} from "@ferrite/storage";
 import type { Logger } from "pino";
 import type { NodeConfig } from "../../config/node-config.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import type { OpenBackup } from "./backup-file.ts";
 import { BackupError } from "../export/errors.ts";
 import {
-  holdsValue,
-  isIntact,
-  keyAt,
-  oncePerKey,
+  lossOf,
   partsBySegment,
-  readSegments,
   refuseLost,
   type ColdPart,
   type OnLost,
-} from "../export/segment-reading.ts";
+} from "../export/lost-values.ts";
+import { holdsValue, isIntact, readSegments } from "../export/segment-reading.ts";
+import { Spool, spoolingOf } from "../export/spool.ts";
+import { readRecords } from "../export/state-head.ts";
 import { openState, type SegmentFolder } from "./backup-segments.ts";
-import { emptyState, loadState, sealedSegments, replay, type Warn } from "./loaded-state.ts";
+import { emptyState, replay, type Warn } from "./loaded-state.ts";
 import { writeNewCluster, type NewCluster } from "./new-cluster.ts";
 import type { OfflineSegments } from "./offline-segments.ts";
 import { EntryKind, type Index, type Entry, type Term } from "@ferrite/raft";
@@ -42,7 +49,7 @@ export interface RestoreTarget {
 export interface ColdLoading {
   /** The backup's segment files. Null for a stream. */
   readonly folder: SegmentFolder | null;
-  /** Receives the segments. With null they are only verified, and the state's cold values cannot be read. */
+  /** Receives the segments. With null they are only verified, and the state keeps its keys without their values. */
   readonly segments: OfflineSegments | null;
   /** Receives each key whose cold value is corrupt. It stays in the state until `salvageSegments`. Default: throw. */
   readonly onLost?: OnLost;
@@ -63,17 +70,29 @@ export async function loadBackup(
 ): Promise<StateMachine> {
   const { header } = backup;
   const { snapshot, readSegment } = await openState(backup, secret, folder, onProblem);
-  const machine = emptyState(header.clusterId, header.configuration, [], segments ?? undefined);
-  await loadState(machine, header, snapshot, onInvalid);
+  using spool = new Spool(tmpdir());
+  const machine = emptyState(header.clusterId, header.configuration, [], segments ?? spool);
   const { keyspace } = machine;
+  const records = keyspace.restore({
+    onInvalid,
+    ...(segments === null && { emptiesValues: true, ...spoolingOf(keyspace) }),
+  });
+  let stored: readonly ColdSegment[] = [];
+  await readRecords(snapshot, records, (state) => {
+    machine.restoreHeader(state, header);
+    stored = segmentsOf(state.cold);
+  });
   let parts: ReadonlyMap<number, readonly ColdPart[]> | null = null;
-  const report = oncePerKey(onLost);
-  for await (const { segment, bytes } of readSegments(sealedSegments(machine), readSegment)) {
-    segments?.sealed(segment, bytes);
+  for await (const { segment, bytes } of readSegments(stored, readSegment)) {
+    // No key of the snapshot may use the segment any longer.
+    if (keyspace.cold.segments.sealed.has(segment.id)) segments?.sealed(segment, bytes);
     if (isIntact(segment, bytes)) continue;
-    parts ??= partsBySegment(keyspace, keyspace.cold.segments.sealed.keys());
-    for (const { ref, place } of parts.get(segment.id)!) {
-      if (!holdsValue(bytes, place)) report(keyAt(keyspace, ref));
+    parts ??= partsBySegment(
+      keyspace,
+      stored.map(({ id }) => id),
+    );
+    for (const { ref, place, leaf } of parts.get(segment.id)!) {
+      if (!holdsValue(bytes, place)) onLost(lossOf(keyspace, ref, leaf));
     }
   }
   return machine;

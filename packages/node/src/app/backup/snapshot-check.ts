@@ -1,4 +1,5 @@
 /** Checks a snapshot while it is being backed up: that a restore can load it, and which keys need its imperfect segments. */
+import { tmpdir } from "node:os";
 import {
   PARTITIONS,
   DATABASES,
@@ -7,81 +8,58 @@ import {
   readStub,
   type ColdSegment,
 } from "@ferrite/storage";
-import {
-  SnapshotHeaderReader,
-  type StateHeader,
-} from "../../engine/state-machine/snapshot-format.ts";
-import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
+import { SnapshotReader } from "../../engine/state-machine/snapshot-format.ts";
 import { spareMemoryBytes } from "../../platform/os/memory-limit.ts";
 import { BackupError } from "../export/errors.ts";
+import { lossOf, partsBySegment, type LostKey } from "../export/lost-values.ts";
+import type { ValuePlace } from "../export/segment-reading.ts";
+import { Spool, spoolingOf } from "../export/spool.ts";
+import { readRecords } from "../export/state-head.ts";
 import type { BackupFacts } from "./backup-file.ts";
 import { emptyState } from "./loaded-state.ts";
-import { keyAt, partsBySegment, type LostKey, type ValuePlace } from "../export/segment-reading.ts";
 
 /** The rest is left for buffers, and for a node that may run beside this process. */
-const SPARE_MEMORY_SHARE = 2 / 3;
-/** A loaded state of short keys takes up to this multiple of its snapshot's size. */
-const LOADED_SIZE_FACTOR = 4;
+const SPARE_MEMORY_SHARE = 1 / 3;
 
-/** The memory that a `SnapshotCheck` may use now. */
-export function verificationBytesMax(): number {
-  return Math.floor(spareMemoryBytes() * SPARE_MEMORY_SHARE);
-}
-
-interface Loading {
-  readonly machine: StateMachine;
-  readonly records: ReturnType<Keyspace["restore"]>;
-}
-
+/** Validates every value. The names of the keys are kept to detect duplicates, for as long as they fit into `namesBytesMax`. */
 export class SnapshotCheck {
-  readonly #facts: BackupFacts;
-  readonly #memoryBytesMax: number;
-  /** Null once the header has been read. */
-  #head: SnapshotHeaderReader | null = new SnapshotHeaderReader();
-  /** Null once the check has ended or has reached the memory limit. */
-  #loading: Loading | null;
+  readonly #node: string;
+  readonly #spool = new Spool(tmpdir());
+  readonly #reader: SnapshotReader;
 
-  constructor(facts: BackupFacts, memoryBytesMax: number) {
-    this.#facts = facts;
-    this.#memoryBytesMax = memoryBytesMax;
-    const machine = emptyState(facts.clusterId, facts.configuration);
-    // Any bytes are a valid string, so only its key is kept, to detect duplicates. If memory may be short, the key is dropped too.
-    const fits = facts.sizeBytes * LOADED_SIZE_FACTOR <= memoryBytesMax;
-    const records = machine.keyspace.restore(
-      fits ? { emptiesStrings: true } : { takeString: () => undefined },
-    );
-    this.#loading = { machine, records };
+  constructor(facts: BackupFacts, namesBytesMax: number = spareMemoryBytes() * SPARE_MEMORY_SHARE) {
+    this.#node = facts.node;
+    const machine = emptyState(facts.clusterId, facts.configuration, [], this.#spool);
+    const { keyspace } = machine;
+    const records = keyspace.restore({
+      ...spoolingOf(keyspace),
+      emptiesValues: true,
+      takeKey: () => keyspace.usedBytes > namesBytesMax,
+    });
+    this.#reader = new SnapshotReader(records, (header) => machine.restoreHeader(header, facts));
   }
 
   /** @throws BackupError DAMAGED */
   write(piece: Buffer): void {
-    this.#load(({ machine, records }) => {
-      if (this.#head === null) records.write(piece);
-      else {
-        const read = this.#head.write(piece);
-        if (read === null) return;
-        this.#head = null;
-        machine.restoreHeader(read.header, this.#facts);
-        records.write(read.rest);
-      }
-      if (machine.keyspace.usedBytes > this.#memoryBytesMax) this.#loading = null;
-    });
+    this.#load(() => this.#reader.write(piece));
   }
 
-  /** Returns false if the state does not fit into the memory limit. @throws BackupError DAMAGED */
-  end(): boolean {
-    const hasFitted = this.#loading !== null;
-    this.#load(({ records }) => records.end());
-    this.#loading = null;
-    return hasFitted;
+  /** @throws BackupError DAMAGED */
+  end(): void {
+    this.#load(() => this.#reader.end());
   }
 
-  #load(work: (loading: Loading) => void): void {
+  [Symbol.dispose](): void {
+    this.#spool[Symbol.dispose]();
+  }
+
+  #load(work: () => void): void {
     try {
-      if (this.#loading !== null) work(this.#loading);
+      work();
     } catch (error) {
+      if (error instanceof BackupError) throw error;
       const text =
-        `the snapshot of ${this.#facts.node} cannot be loaded, so it is not stored as a backup: ` +
+        `the snapshot of ${this.#node} cannot be loaded, so it is not stored as a backup: ` +
         (error as Error).message;
       throw new BackupError("DAMAGED", text, { cause: error });
     }
@@ -128,9 +106,6 @@ export class SnapshotStubs {
     this.#bySegment = new Map(segments.map(({ id }) => [id, []]));
     let hasPages = false as boolean;
     const records = new KeyspaceSnapshotReader({
-      onStart: () => undefined,
-      onEnd: () => undefined,
-      isKnownType: () => true,
       onRecord: ({ isCold, isPage, database, buffer, keyStart, keyEnd }) => {
         if (!isCold || database >= DATABASES) return true;
         const stub = readStub(buffer, keyEnd);
@@ -141,41 +116,26 @@ export class SnapshotStubs {
         return true;
       },
     });
-    await this.#read(records, () => undefined);
+    await readRecords(this.#readSnapshot(), records, () => undefined);
     if (hasPages) await this.#collectPages();
   }
 
   async #collectPages(): Promise<void> {
-    const keyspace = new Keyspace({ hashSeed: 0 });
-    // The check of the snapshot reports invalid values.
-    const records = keyspace.restore({ takeString: () => undefined, onInvalid: () => undefined });
-    await this.#read(records, ({ hashSeed = 0, cold }) => {
+    using spool = new Spool(tmpdir());
+    const keyspace = new Keyspace({ hashSeed: 0, coldValues: spool });
+    const records = keyspace.restore({
+      ...spoolingOf(keyspace),
+      takeKey: () => true,
+      // The check of the snapshot reports invalid values.
+      onInvalid: () => undefined,
+    });
+    await readRecords(this.#readSnapshot(), records, ({ hashSeed = 0, cold }) => {
       keyspace.hashSeed = hashSeed;
       keyspace.cold.segments.restore(cold ?? null);
     });
     for (const [id, parts] of partsBySegment(keyspace, this.#bySegment.keys())) {
-      for (const { ref, place, pageId } of parts) {
-        if (pageId !== 0) this.#bySegment.get(id)!.push({ ...place, ...keyAt(keyspace, ref) });
-      }
+      for (const { ref, place, leaf } of parts)
+        this.#bySegment.get(id)!.push({ ...place, ...lossOf(keyspace, ref, leaf) });
     }
-  }
-
-  async #read(
-    records: { write(bytes: Buffer): void; end(): void },
-    onHeader: (header: StateHeader) => void,
-  ): Promise<void> {
-    let head: SnapshotHeaderReader | null = new SnapshotHeaderReader();
-    for await (const piece of this.#readSnapshot()) {
-      if (head === null) {
-        records.write(piece);
-        continue;
-      }
-      const read = head.write(piece);
-      if (!read) continue;
-      head = null;
-      onHeader(read.header);
-      records.write(read.rest);
-    }
-    records.end();
   }
 }

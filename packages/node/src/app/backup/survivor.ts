@@ -19,9 +19,10 @@ import { loadGenesis, type GenesisOwner } from "../startup/identity/genesis-file
 import { storedIdentity } from "../startup/identity/identity.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import { BackupError } from "../export/errors.ts";
-import type { OnLost } from "../export/segment-reading.ts";
+import type { LostKey, OnLost } from "../export/lost-values.ts";
 import { emptyState, loadState, replayListener, type Warn } from "./loaded-state.ts";
-import { salvageSegments, type OfflineSegments, type Salvaged } from "./offline-segments.ts";
+import { salvageSegments, type Salvaged } from "./salvage.ts";
+import type { OfflineSegments } from "./offline-segments.ts";
 import { withoutSkipped } from "../../cluster/replica/safe-mode/skip-votes.ts";
 import { loadVotes } from "../startup/safe-mode/state-files.ts";
 import { withPlaces } from "./new-cluster.ts";
@@ -52,6 +53,8 @@ export interface Survivor {
   readonly salvaged: Salvaged;
   /** The names of some of the keys that `salvaged` counts as lost. The text must not go into a log. */
   readonly lostKeyList: string;
+  /** The first ranges that are lost of keys that remain. */
+  readonly lostParts: readonly LostKey[];
   /** The commands that were not replayed, because they need lost values. */
   readonly omitted: readonly CommandPosition[];
 }
@@ -64,7 +67,10 @@ export interface DiskParts {
 }
 
 /** `machine` holds the snapshot, and `entries` follow it. */
-interface Disk extends Omit<Survivor, "leftOut" | "salvaged" | "lostKeyList" | "omitted"> {
+interface Disk extends Omit<
+  Survivor,
+  "leftOut" | "salvaged" | "lostKeyList" | "lostParts" | "omitted"
+> {
   readonly entries: readonly Entry[];
   /** The keys that `machine` lacks, because their values in the snapshot are invalid. */
   readonly invalidKeys: readonly InvalidKey[];
@@ -89,13 +95,24 @@ export async function readSurvivor(
   }
   const leftOut = before === null ? null : restOfLog(entries, before, machine);
   const lostKeys: { readonly key: Buffer; readonly database: number }[] = [];
-  const onLost: OnLost = ({ name, database }) => {
-    if (lostKeys.length < LOST_KEYS_NAMED_MAX) lostKeys.push({ key: name, database });
+  const lostParts: LostKey[] = [];
+  const onLost: OnLost = (lost) => {
+    const { name, database, range } = lost;
+    if (range !== undefined && lostParts.length < LOST_KEYS_NAMED_MAX) lostParts.push(lost);
+    const isNamed = lostKeys.some((other) => other.database === database && other.key.equals(name));
+    if (!isNamed && lostKeys.length < LOST_KEYS_NAMED_MAX) lostKeys.push({ key: name, database });
   };
   invalidKeys.forEach(onLost);
   const cold = salvageSegments(machine.keyspace, parts.segments, onLost);
   const salvaged = { ...cold, lostKeys: cold.lostKeys + invalidKeys.length };
-  return { ...disk, leftOut, salvaged, lostKeyList: keyList(lostKeys, salvaged.lostKeys), omitted };
+  return {
+    ...disk,
+    leftOut,
+    salvaged,
+    lostParts,
+    lostKeyList: keyList(lostKeys, salvaged.lostKeys),
+    omitted,
+  };
 }
 
 /**
@@ -148,7 +165,9 @@ async function readDisk({ fileSystem, config, logger, segments }: DiskParts): Pr
     const machine = emptyState(clusterId, initialConfiguration(genesis), members, segments);
     const invalidKeys: InvalidKey[] = [];
     if (snapshot !== null)
-      await loadState(machine, snapshot, bodyOf(store, snapshot), (key) => invalidKeys.push(key));
+      await loadState(machine, snapshot, bodyOf(store, snapshot), {
+        onInvalid: (key) => invalidKeys.push(key),
+      });
     const votes = loadVotes({ fileSystem, dataDir, clusterId });
     const entries = recovered.entries
       .filter(({ index }) => index > after.index)

@@ -18,6 +18,8 @@ export type BackupErrorCode =
   | "DIRECTORY"
   /** The archive has a gap between the backup and the restore point. */
   | "NOT_REACHED"
+  /** A value cannot be converted within the free memory. */
+  | "MEMORY"
   /** The log has no command at the given position. */
   | "NO_PLACE";
 

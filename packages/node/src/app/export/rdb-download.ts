@@ -2,22 +2,18 @@
 import { randomBytes } from "node:crypto";
 import { setImmediate, setTimeout as delay } from "node:timers/promises";
 import type { SnapshotMeta } from "@ferrite/raft";
+import type { ColdLocation } from "@ferrite/storage";
 import type { Logger } from "pino";
-import type { Backups } from "../../cluster/replica/snapshots/backups.ts";
+import { BACKUP_IDLE_MS, type Backups } from "../../cluster/replica/snapshots/backups.ts";
 import type { ReplicaHandshake, SyncRequest } from "../../cluster/replica/replica-view.ts";
 import { ANY_REDIS, FERRITE_IMPORT, type RdbTarget } from "../../engine/rdb/file-writer.ts";
 import type { FeedRecord } from "../../engine/state-machine/feed/change-feed.ts";
-import { OmissionCounts, findOmissions, snapshotRdbPieces, type Omission } from "./snapshot-rdb.ts";
+import { OmissionCounts, findOmissions, type Omission } from "./omissions.ts";
+import { snapshotRdbPieces } from "./snapshot-rdb.ts";
 import { gather, type ReadSegment } from "./segment-reading.ts";
 import { keyspaceStart, stateHeader } from "./state-head.ts";
 
 const PIECE_BYTES = 256 * 1024;
-/**
- * Free memory needed, as a multiple of the snapshot's size: collections are copied into a second keyspace until the
- * download ends, and each is copied once more while it is encoded. Cold values are not part of the snapshot, and only
- * one segment of them is in memory at a time.
- */
-const MEMORY_FACTOR = 3;
 /** A client that reads nothing for this long is disconnected. */
 const STALL_MS_MAX = 60_000;
 const POLL_MS = 5;
@@ -27,8 +23,10 @@ export interface RdbDownloadPorts {
   readonly backups: Pick<Backups, "begin" | "read" | "end">;
   readonly logger: Pick<Logger, "warn">;
   readonly freeMemoryBytes: () => number;
-  /** Announces work that may block the event loop, so that the other members do not suspect a failure. */
-  readonly mayBlock: () => void;
+  /** The folder for the temporary file of a conversion. */
+  readonly temporary: string;
+  /** The node's files of cold values. */
+  readonly coldLocation: () => ColdLocation | undefined;
   readonly stallMsMax?: number;
 }
 
@@ -88,11 +86,6 @@ async function send(ports: RdbDownloadPorts, download: RdbDownload, name: string
     ports.backups.begin(name, { isFresh: true, withSegments: true, reader }, resolve),
   );
   if (typeof held === "string") throw new SyncRefused(held);
-  if (held.sizeBytes * MEMORY_FACTOR > ports.freeMemoryBytes()) {
-    throw new SyncRefused(
-      `OOM an RDB download needs ${MEMORY_FACTOR} times the size of the data in memory as free memory on the node; use \`ferrite export\` instead`,
-    );
-  }
   const read = (startBytes: number, sizeBytes: number): Promise<Buffer> =>
     gather(heldPieces(ports, name, startBytes, sizeBytes), sizeBytes);
   const snapshot = (): AsyncGenerator<Buffer> => heldPieces(ports, name, 0, held.sizeBytes);
@@ -103,8 +96,7 @@ async function send(ports: RdbDownloadPorts, download: RdbDownload, name: string
   const mayOmit = handshake.wantsStream && feed?.allowsOmissions === true;
   const omissions = new OmissionCounts();
   // Once the file has begun, the client can no longer be told why it ends.
-  if (!mayOmit && !handshake.isFerrite)
-    await findOmissions(snapshot(), { target, onOmitted: omissions.add });
+  if (!mayOmit && !handshake.isFerrite) await findOmissions(snapshot(), target, omissions.add);
   if (omissions.text !== "") throw new IncompleteCopy(omissions.text, handshake);
   const refuse = (omission: Omission): never => {
     omissions.add(omission);
@@ -115,17 +107,34 @@ async function send(ports: RdbDownloadPorts, download: RdbDownload, name: string
     ["ctime", String(Math.floor(Date.now() / 1000))],
   ]);
   const readSegment: ReadSegment = ({ sizeBytes }, at) => read(held.sizeBytes + at, sizeBytes);
-  const file = (onOmitted: RdbDownload["onOmitted"]): AsyncGenerator<Buffer> =>
-    snapshotRdbPieces([{ snapshot: snapshot(), readSegment }], {
-      target,
-      facts,
-      onWritten: ports.mayBlock,
-      onOmitted,
-    });
+  const { temporary } = ports;
+  const options = {
+    target,
+    facts,
+    temporary,
+    keepsAlive: true,
+    freeMemoryBytes: ports.freeMemoryBytes(),
+  };
+  const file = (onOmitted: RdbDownload["onOmitted"]): AsyncGenerator<Buffer> => {
+    const source = { snapshot: snapshot(), readSegment, nodeFiles: ports.coldLocation() };
+    return snapshotRdbPieces([source], options, { onOmitted });
+  };
+  let readAtMs = performance.now();
+  const awaitRoom = async (): Promise<void> => {
+    if (performance.now() - readAtMs > BACKUP_IDLE_MS / 10) {
+      // The thread reads the segments in place, and the node would release the files of a backup that is not read.
+      await read(0, 1);
+      readAtMs = performance.now();
+    }
+    if (!(await drained(client, isWanted, ports)))
+      throw new Error("the client has disconnected or lost its permission");
+  };
   // For a client that needs the length first, the snapshot is converted twice, so that the file is never held.
   let lengthBytes = 0;
-  for await (const piece of handshake.readsMark ? [] : file(() => undefined))
+  for await (const piece of handshake.readsMark ? [] : file(() => undefined)) {
     lengthBytes += piece.length;
+    await awaitRoom();
+  }
   const mark = randomBytes(MARK_BYTES).toString("hex");
   let isFirst = true;
   for await (const piece of file(mayOmit ? download.onOmitted : refuse)) {
@@ -135,8 +144,7 @@ async function send(ports: RdbDownloadPorts, download: RdbDownload, name: string
       isFirst = false;
     }
     for (let at = 0; at < piece.length; at += PIECE_BYTES) {
-      if (!(await drained(client, isWanted, ports)))
-        throw new Error("the client has disconnected or lost its permission");
+      await awaitRoom();
       client.push(piece.subarray(at, at + PIECE_BYTES));
     }
   }
@@ -166,7 +174,7 @@ export async function drained(
 }
 
 async function* heldPieces(
-  { backups, mayBlock }: RdbDownloadPorts,
+  { backups }: RdbDownloadPorts,
   name: string,
   startBytes: number,
   sizeBytes: number,
@@ -177,7 +185,6 @@ async function* heldPieces(
       backups.read(name, range, resolve),
     );
     if (typeof bytes === "string") throw new Error(bytes);
-    mayBlock();
     yield Buffer.from(bytes);
   }
 }

@@ -21,7 +21,7 @@ import {
   InternalWrite,
 } from "../../engine/state-machine/internal-writes.ts";
 import { LogLimiter } from "../../platform/logging/log-limiter.ts";
-import { OmissionCounts } from "./snapshot-rdb.ts";
+import { OmissionCounts } from "./omissions.ts";
 import {
   drained,
   IncompleteCopy,

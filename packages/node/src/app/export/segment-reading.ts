@@ -3,9 +3,8 @@
  * snapshot, in the order of their IDs. The checksum in a stub decides whether a value is intact; that of the segment only
  * saves checking each value.
  */
-import { hash } from "node:crypto";
 import { crc32 } from "node:zlib";
-import type { ColdPlace, ColdSegment, EntryRef, Keyspace } from "@ferrite/storage";
+import type { ColdPlace, ColdSegment } from "@ferrite/storage";
 import { BackupError } from "./errors.ts";
 
 /** `startBytes` is the total size of the snapshot's earlier segments. The caller verifies the result. */
@@ -14,19 +13,6 @@ export type ReadSegment = (segment: ColdSegment, startBytes: number) => Promise<
 export interface SegmentContents {
   readonly segment: ColdSegment;
   readonly bytes: Buffer;
-}
-
-/** A key whose cold value does not match its checksum. */
-export interface LostKey {
-  readonly database: number;
-  readonly name: Buffer;
-}
-
-export type OnLost = (key: LostKey) => void;
-
-/** For a caller that cannot report a lost key. @throws BackupError DAMAGED */
-export function refuseLost(): never {
-  throw new BackupError("DAMAGED", "a cold value is lost: its checksum is not the one in its stub");
 }
 
 /** `segments` are all those of the snapshot. The caller verifies the bytes. @throws the errors of `read` */
@@ -47,42 +33,6 @@ export type ValuePlace = Pick<ColdPlace, "offsetBytes" | "lengthBytes" | "checks
 export function holdsValue(bytes: Buffer, place: ValuePlace): boolean {
   const { offsetBytes, lengthBytes, checksum } = place;
   return crc32(bytes.subarray(offsetBytes, offsetBytes + lengthBytes)) === checksum;
-}
-
-export function keyAt(keyspace: Keyspace, ref: EntryRef): LostKey {
-  const start = keyspace.keyStart(ref);
-  const name = keyspace.keyBuffer(ref).subarray(start, start + keyspace.keyLength(ref));
-  return { database: keyspace.databaseOf(ref), name: Buffer.from(name) };
-}
-
-/** A cold value, whose `pageId` is 0, or a cold page of a collection. */
-export interface ColdPart {
-  readonly ref: EntryRef;
-  readonly place: ColdPlace;
-  readonly pageId: number;
-}
-
-/** What the keys have in these segments, by segment ID. Flushed keys and deleted collections are omitted. */
-export function partsBySegment(
-  keyspace: Keyspace,
-  segmentIds: Iterable<number>,
-): ReadonlyMap<number, readonly ColdPart[]> {
-  const parts = new Map(Array.from(segmentIds, (id) => [id, [] as ColdPart[]]));
-  keyspace.scanAll(0n, Infinity, 0, (ref) => {
-    keyspace.cold.forEachPlace(ref, (place, pageId) => {
-      parts.get(place.segmentId)?.push({ ref, place, pageId });
-    });
-  });
-  return parts;
-}
-
-/** Reports each key once, because a collection may lose several pages. */
-export function oncePerKey(onLost: OnLost): OnLost {
-  const reported = new Set<string>();
-  return (key) => {
-    const name = `${key.database} ${hash("sha256", key.name, "base64")}`;
-    if (reported.size < reported.add(name).size) onLost(key);
-  };
 }
 
 export function isIntact({ sizeBytes, checksum }: ColdSegment, bytes: Buffer): boolean {

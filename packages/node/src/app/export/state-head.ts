@@ -5,6 +5,8 @@
 import { decodeMessagePack, segmentsOf, type ColdSegment } from "@ferrite/storage";
 import {
   SNAPSHOT_HEADER_BYTES_MAX,
+  SnapshotReader,
+  type RecordSink,
   type StateHeader,
 } from "../../engine/state-machine/snapshot-format.ts";
 import type { ShardRecord } from "../../engine/shards/shard-state.ts";
@@ -41,6 +43,17 @@ export function keyspaceStart(bytes: Buffer): number | null {
 
 export function stateHeader(bytes: Buffer, keyspaceAt: number): StateHeader {
   return decodeMessagePack(bytes.subarray(4, keyspaceAt)) as StateHeader;
+}
+
+/** Passes a snapshot's header to `onHeader`, and then its keyspace to `records`. @throws ReplicaError, KeyspaceError */
+export async function readRecords(
+  snapshot: AsyncIterable<Buffer>,
+  records: RecordSink,
+  onHeader: (header: StateHeader) => void,
+): Promise<void> {
+  const reader = new SnapshotReader(records, onHeader);
+  for await (const piece of snapshot) reader.write(piece);
+  reader.end();
 }
 
 /** Returns null if more bytes are needed. @throws BackupError FOREIGN if this is not a snapshot */

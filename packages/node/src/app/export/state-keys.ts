@@ -1,335 +1,155 @@
-/** Iterates over the keys of a streamed snapshot. */
-import { setImmediate } from "node:timers/promises";
+/**
+ * Visits the keys of a streamed snapshot within little memory. A key without pages is visited as it arrives. The pages of a collection
+ * can be anywhere in the snapshot, so they wait in a temporary file, and those keys come last. Every read blocks.
+ */
 import {
+  ColdFiles,
+  DATABASES,
   Keyspace,
-  ValueType,
+  NodeFileSystem,
+  segmentsOf,
+  type ColdLocation,
+  type ColdSegment,
   type EntryRef,
   type SnapshotRecord,
-  type ColdPlace,
-  type ColdValues,
 } from "@ferrite/storage";
-import type { Exporter, StreamPart, ValueTypeSpec } from "../../engine/commands/value-type-spec.ts";
-import { dumpSketch } from "../../engine/commands/sketch/value-type.ts";
-import { VALUE_TYPES } from "../../engine/commands/value-types.ts";
-import {
-  ANY_REDIS,
-  canRead,
-  OLDEST_SERVERS,
-  type RdbTarget,
-} from "../../engine/rdb/file-writer.ts";
-import { ValueOutput } from "../../engine/rdb/value-output.ts";
+import { crc32 } from "node:zlib";
 import { ShardState } from "../../engine/shards/shard-state.ts";
-import type { StateHeader } from "../../engine/state-machine/snapshot-format.ts";
-import { BackupError } from "./errors.ts";
 import {
-  keyAt,
-  readSegments,
-  refuseLost,
-  withoutSegments,
-  holdsValue,
-  isIntact,
-  type OnLost,
-  type ReadSegment,
-  type SegmentContents,
-} from "./segment-reading.ts";
-import { keyspaceStart, stateHeader } from "./state-head.ts";
+  SnapshotHeaderReader,
+  type StateHeader,
+} from "../../engine/state-machine/snapshot-format.ts";
+import { BackupError } from "./errors.ts";
+import { dropLost, keyAt, type OnLost } from "./lost-values.ts";
+import { Spool, spoolingOf } from "./spool.ts";
 
-interface Incomplete {
-  partsLeft: number;
-  /** By `nameOf`. Null if a part is lost. */
-  parts: Map<string, Buffer> | null;
-}
-
-/**
- * Supplies cold values to a keyspace whose segments pass by once, in order. The pages of a collection are kept in memory
- * until the last of them has arrived.
- */
-export class GatheredValues implements ColdValues {
-  /** By segment ID, pairs of a key's entry and its page, or 0 for its whole value. */
-  readonly #awaited = new Map<number, number[]>();
-  /** Only for keys with several parts. */
-  readonly #incomplete = new Map<EntryRef, Incomplete>();
-  #segment: SegmentContents | null = null;
-  /** The parts of the current key that were in earlier segments. */
-  #earlier: ReadonlyMap<string, Buffer> | undefined;
-
-  /** Nothing is written to this keyspace. */
-  sealed(): void {}
-
-  read(place: ColdPlace): Buffer {
-    const { segment, bytes } = this.#segment!;
-    if (place.segmentId !== segment.id) return this.#earlier!.get(nameOf(place))!;
-    return bytes.subarray(place.offsetBytes, place.offsetBytes + place.lengthBytes);
-  }
-
-  /** Returns false if the value needs no segment. Otherwise `complete` yields the key later. */
-  postpone({ cold }: Keyspace, ref: EntryRef): boolean {
-    let count = 0;
-    cold.forEachPlace(ref, ({ segmentId }, pageId) => {
-      this.#awaited.getOrInsertComputed(segmentId, () => []).push(ref, pageId);
-      count++;
-    });
-    if (count > 1) this.#incomplete.set(ref, { partsLeft: count, parts: new Map() });
-    return count > 0;
-  }
-
-  /** Yields the keys that the next segment completes. Each is readable until the next is yielded. */
-  *complete(keyspace: Keyspace, contents: SegmentContents, onLost: OnLost): Generator<EntryRef> {
-    const { cold } = keyspace;
-    const { segment, bytes } = (this.#segment = contents);
-    const isPerfect = isIntact(segment, bytes);
-    const awaited = this.#awaited.get(segment.id) ?? [];
-    this.#awaited.delete(segment.id);
-    for (let at = 0; at < awaited.length; at += 2) {
-      const [ref, pageId] = [awaited[at], awaited[at + 1]];
-      const key = this.#incomplete.get(ref);
-      if (key?.parts === null) continue;
-      const place = pageId === 0 ? cold.placeOf(ref)! : cold.pages.placeOf(pageId)!;
-      if (!isPerfect && !holdsValue(bytes, place)) {
-        if (key !== undefined) key.parts = null;
-        onLost(keyAt(keyspace, ref));
-      } else if (key !== undefined && --key.partsLeft > 0) {
-        // A view would keep the whole segment in memory.
-        key.parts.set(nameOf(place), Buffer.from(this.read(place)));
-      } else {
-        this.#earlier = key?.parts;
-        this.#incomplete.delete(ref);
-        yield ref;
-      }
-    }
-  }
-}
-
-function nameOf({ segmentId, offsetBytes }: ColdPlace): string {
-  return `${segmentId} ${offsetBytes}`;
-}
-
-const KEYS_PER_TICK = 2048;
-const BATCH_BYTES = 64 * 1024;
 /** Scanning many keys at once spares the arithmetic on the cursor. */
 const SCANNED_KEYS = 256;
+/** A node needs most of its open files for itself. */
+const OPEN_FILES_MAX = 64;
 
-/** A key that the target cannot read has neither `value` nor `encoded`. */
-export interface StateKey {
-  readonly database: number;
-  readonly name: Buffer;
-  /** The reply of TYPE. */
-  readonly type: string;
-  /** Set for strings. */
-  readonly value: Buffer | null;
-  /** Set for the other types: the RDB type byte and value. */
-  readonly encoded: Buffer | null;
-  /** The oldest version of the target's server that reads `value` or `encoded`. Null if the key has neither. */
-  readonly since: number | null;
-  /** The parts that `encoded` lacks. */
-  readonly omittedParts: readonly StreamPart[];
-  /** In Unix ms. May be in the past. */
-  readonly expireAtMs: number | null;
+export interface StateSource {
+  readonly snapshot: Iterator<Buffer>;
+  /** Without `nodeFiles`, it is called after the last piece, for every segment in order. With them, only for a segment that fails. */
+  readSegment(segment: ColdSegment, startBytes: number): Buffer;
+  readonly nodeFiles: ColdLocation | null;
 }
 
 export interface KeyVisitor {
   /** Called before the first key. */
-  onHeader?(header: StateHeader): void;
+  onHeader(header: StateHeader): void;
   /** Receives the resident strings. A record is valid only during the call. */
   onString(record: Readonly<SnapshotRecord>): void;
-  /** Receives all other keys. */
-  onKey(key: StateKey): void;
+  /** Receives all other keys. The entry is valid only during the call. */
+  onKey(keyspace: Keyspace, ref: EntryRef): void;
+  /** A key that has lost only some pages is visited afterwards, without them. */
+  readonly onLost: OnLost;
+  /** Called after every few megabytes that were read, and at the same points in every run. */
+  onWork(): void;
 }
 
 export interface KeyReading {
-  /** Default: any version of Redis. */
-  readonly target?: RdbTarget;
-  /** Visits only the keys of types that the target cannot read in any form, which needs no encoding and no segments. */
-  readonly onlyUnreadableTypes?: boolean;
-  /** Called periodically while a large value is encoded, with the number of finished elements and the noun for its type. */
-  readonly onProgress?: (elements: number, noun: string) => void;
-  /** Needed if the snapshot has cold values. It is called after the last piece, for every segment in order. */
-  readonly readSegment?: ReadSegment;
-  /** Called instead of visiting a key whose cold value is corrupt. Default: throw. */
-  readonly onLost?: OnLost;
+  /** The folder for the temporary file. */
+  readonly temporary: string;
+  /** See `spoolingOf`. */
+  readonly residentBytesMax?: number;
 }
 
-/**
- * Visits resident strings as they are read. Collections are buffered until the end, because their parts can be anywhere
- * in the snapshot. Cold values come last, each after the last segment that has a part of it. For a shard, visits only the keys in its
- * own slots. Yields after each piece and each `BATCH_BYTES` of other values, so that the caller can pass them on.
- * @throws BackupError, or KeyspaceError if the snapshot is truncated or corrupt
- */
-export async function* readStateKeys(
-  pieces: AsyncIterable<Buffer>,
+/** For a shard, visits only the keys in its own slots. @throws BackupError, or KeyspaceError if the snapshot is truncated or corrupt */
+export function readStateKeys(
+  source: StateSource,
   visitor: KeyVisitor,
-  reading: KeyReading = {},
-): AsyncGenerator<void> {
-  const { target = ANY_REDIS, onlyUnreadableTypes = false } = reading;
-  let timeMs = 0;
-  const gathered = new GatheredValues();
-  const keyspace = new Keyspace({ hashSeed: 0, coldValues: gathered });
+  { temporary, residentBytesMax }: KeyReading,
+): void {
+  const { header, pieces } = splitHeader(source.snapshot);
+  visitor.onHeader(header);
+  using spool = new Spool(temporary);
+  spool.onWork = () => visitor.onWork();
+  const keyspace = new Keyspace({ hashSeed: header.hashSeed ?? 0, coldValues: spool });
+  keyspace.cold.segments.restore(header.cold ?? null);
   const slots = new ShardState();
-  const takeString = (record: Readonly<SnapshotRecord>): void => {
-    const { buffer, keyStart, keyEnd } = record;
-    if (!onlyUnreadableTypes && !slots.hides(buffer, keyStart, keyEnd)) visitor.onString(record);
-  };
-  const reader = keyspace.restore({ takeString, onInvalid: reading.onLost });
-  const onHeader = (header: StateHeader): void => {
-    const { hashSeed = 0, shard, cold } = header;
-    timeMs = header.timeMs;
-    slots.restore(shard ?? null);
-    visitor.onHeader?.(header);
-    keyspace.hashSeed = hashSeed;
-    keyspace.cold.segments.restore(cold ?? null);
-  };
-  for await (const piece of withoutHeader(pieces, onHeader)) {
-    reader.write(piece);
-    yield;
-  }
-  reader.end();
-  const encoder = new ValueEncoder(keyspace, { ...reading, target, timeMs });
-  const isDue = (ref: EntryRef): boolean =>
-    onlyUnreadableTypes
-      ? !hasForm(VALUE_TYPES[keyspace.type(ref)], target)
-      : !gathered.postpone(keyspace, ref);
-  yield* encoder.visit(visibleEntries(keyspace, slots), visitor, isDue);
-  if (onlyUnreadableTypes) return;
-  const segments = Array.from(keyspace.cold.segments.sealed.values(), ({ segment }) => segment);
-  const { readSegment = withoutSegments, onLost = refuseLost } = reading;
-  for await (const contents of readSegments(segments, readSegment)) {
-    yield* encoder.visit(gathered.complete(keyspace, contents, onLost), visitor);
-  }
-}
+  slots.restore(header.shard ?? null);
 
-function* visibleEntries(keyspace: Keyspace, slots: ShardState): Generator<EntryRef> {
+  const isVisible = (ref: EntryRef): boolean => {
+    const start = keyspace.keyStart(ref);
+    return (
+      keyspace.databaseOf(ref) < DATABASES &&
+      !slots.hides(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref))
+    );
+  };
+  const records = keyspace.restore({
+    ...spoolingOf(keyspace, residentBytesMax),
+    takeString(record) {
+      if (!slots.hides(record.buffer, record.keyStart, record.keyEnd)) visitor.onString(record);
+    },
+    takeKey(ref) {
+      if (!isVisible(ref)) return true;
+      const place = keyspace.cold.placeOf(ref);
+      if (place !== null && spool.isLost(place)) visitor.onLost(keyAt(keyspace, ref));
+      else visitor.onKey(keyspace, ref);
+      return true;
+    },
+    onInvalid: ({ database, name }) => visitor.onLost({ database, name }),
+  });
+  for (const piece of withSegments(pieces, segmentsOf(header.cold), source, spool)) {
+    records.write(piece);
+    spool.countWork(piece.length);
+  }
+  records.end();
   let cursor = 0n;
   do {
     const refs: EntryRef[] = [];
     cursor = keyspace.scanAll(cursor, SCANNED_KEYS, 0, (ref) => refs.push(ref));
-    for (const ref of refs) {
-      const start = keyspace.keyStart(ref);
-      if (!slots.hides(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref))) yield ref;
+    for (const ref of refs.filter(isVisible)) {
+      if (!spool.hasImperfect || dropLost(keyspace, ref, spool.isLost, visitor.onLost))
+        visitor.onKey(keyspace, ref);
     }
   } while (cursor !== 0n);
 }
 
-function hasForm(type: ValueTypeSpec, target: RdbTarget): boolean {
-  if (target.isFerrite === true) return true;
-  if (target.lacksJson === true && type === VALUE_TYPES[ValueType.Json]) return false;
-  return Object.values(type.rdb?.forms ?? {}).some((readers) => canRead(target, readers));
-}
-
-interface Encoding extends Pick<KeyReading, "onProgress"> {
-  readonly target: RdbTarget;
-  /** The time of the snapshot. */
-  readonly timeMs: number;
-}
-
-class ValueEncoder {
-  readonly #keyspace: Keyspace;
-  readonly #encoding: Encoding;
-  readonly #exporters = new Map<ValueTypeSpec, Exporter>();
-
-  constructor(keyspace: Keyspace, encoding: Encoding) {
-    this.#keyspace = keyspace;
-    this.#encoding = encoding;
+/** Makes the segments readable before it yields the first piece. Unless they are a node's files, they follow the snapshot, which must wait. */
+function* withSegments(
+  pieces: Iterable<Buffer>,
+  segments: readonly ColdSegment[],
+  source: StateSource,
+  spool: Spool,
+): Generator<Buffer> {
+  if (segments.length === 0) return yield* pieces;
+  let endBytes = 0;
+  const starts = new Map(
+    segments.map(({ id, sizeBytes }) => [id, (endBytes += sizeBytes) - sizeBytes]),
+  );
+  const fetch = (segment: ColdSegment): Buffer =>
+    source.readSegment(segment, starts.get(segment.id)!);
+  if (source.nodeFiles !== null) {
+    const options = { ...source.nodeFiles, keepsUnfinished: true, openFilesMax: OPEN_FILES_MAX };
+    spool.node = { files: ColdFiles.open(new NodeFileSystem(), options), fetch };
+    return yield* pieces;
   }
-
-  async *visit(
-    refs: Iterable<EntryRef>,
-    visitor: KeyVisitor,
-    isDue?: (ref: EntryRef) => boolean,
-  ): AsyncGenerator<void> {
-    let count = 0;
-    let batchBytes = 0;
-    for (const ref of refs) {
-      // Lets a node's event loop run, even if no key produces output.
-      if (++count % KEYS_PER_TICK === 0) await setImmediate();
-      if (isDue?.(ref) === false) continue;
-      const pending = this.#keyOf(ref);
-      const key = pending instanceof Promise ? await pending : pending;
-      visitor.onKey(key);
-      batchBytes += key.name.length + ((key.value ?? key.encoded)?.length ?? 0);
-      if (batchBytes < BATCH_BYTES) continue;
-      batchBytes = 0;
-      yield;
-    }
-    yield;
-  }
-
-  /** Only a type that is encoded in steps needs a promise. */
-  #keyOf(ref: EntryRef): StateKey | Promise<StateKey> {
-    const keyspace = this.#keyspace;
-    const { target, timeMs } = this.#encoding;
-    const expireAtMs = keyspace.expireAtMs(ref);
-    const type = VALUE_TYPES[keyspace.type(ref)];
-    const { database, name } = keyAt(keyspace, ref);
-    const key: { -readonly [Field in keyof StateKey]: StateKey[Field] } = {
-      database,
-      name,
-      type: type.name,
-      value: null,
-      encoded: null,
-      since: null,
-      omittedParts: [],
-      expireAtMs: expireAtMs === 0 ? null : expireAtMs,
-    };
-    if (keyspace.type(ref) === ValueType.String && keyspace.cold.isCold(ref)) {
-      const at = keyspace.valueStart(ref);
-      key.value = keyspace.valueBuffer(ref).subarray(at, at + keyspace.valueLength(ref));
-      key.since = OLDEST_SERVERS[target.server];
-      return key;
-    }
-    if (!hasForm(type, target)) return key;
-    const { rdb } = type;
-    const output = new ValueOutput();
-    if (rdb === null) {
-      dumpSketch(keyspace, ref, output);
-      return Object.assign(key, { encoded: output.bytes, since: target.version });
-    }
-    const omittedParts: StreamPart[] = [];
-    const finished = (): StateKey => {
-      const encoded = output.bytes;
-      const readers = rdb.forms[encoded[0]];
-      if (!canRead(target, readers)) return key;
-      return Object.assign(key, { encoded, since: readers[target.server]!, omittedParts });
-    };
-    if (rdb.newExporter !== null && target.isFerrite !== true)
-      return this.#export(type, ref, output).then(finished);
-    const onOmitted = (part: StreamPart): void => void omittedParts.push(part);
-    // Passing 0 as the current time includes expired fields, just as expired keys are included.
-    rdb.dump(keyspace, ref, output, { nowMs: 0, target, idempotentIdsAtMs: timeMs, onOmitted });
-    return finished();
-  }
-
-  async #export(type: ValueTypeSpec, ref: EntryRef, output: ValueOutput): Promise<void> {
-    const exporter = this.#exporters.getOrInsertComputed(type, () => type.rdb!.newExporter!());
-    for (const elements of exporter(this.#keyspace, ref, output)) {
-      this.#encoding.onProgress?.(elements, type.nouns[0]);
-      // Lets the process handle an interrupt.
-      await setImmediate();
-    }
+  const parts = Array.from(pieces, (piece) => {
+    spool.append(piece);
+    return { lengthBytes: piece.length, checksum: crc32(piece) };
+  });
+  for (const segment of segments) spool.sealed(segment, fetch(segment));
+  let startBytes = 0;
+  for (const { lengthBytes, checksum } of parts.filter((part) => part.lengthBytes > 0)) {
+    const piece = spool.readAt(startBytes, lengthBytes);
+    if (crc32(piece) !== checksum) throw new BackupError("DAMAGED", "a temporary file is corrupt");
+    startBytes += lengthBytes;
+    yield piece;
   }
 }
 
-/** Passes the state header to `onHeader` and yields the keyspace bytes after it. */
-async function* withoutHeader(
-  pieces: AsyncIterable<Buffer>,
-  onHeader: (header: StateHeader) => void,
-): AsyncGenerator<Buffer> {
-  let headPieces: Buffer[] | null = [];
-  let headBytes = 0;
-  let start: number | null = null;
-  for await (const piece of pieces) {
-    if (headPieces === null) {
-      yield piece;
-      continue;
-    }
-    headPieces.push(piece);
-    headBytes += piece.length;
-    start ??= keyspaceStart(Buffer.concat(headPieces));
-    if (start === null || headBytes < start) continue;
-    const head = Buffer.concat(headPieces);
-    onHeader(stateHeader(head, start));
-    yield head.subarray(start);
-    headPieces = null;
+/** Returns the state's header and the bytes of its keyspace. */
+function splitHeader(snapshot: Iterator<Buffer>): {
+  header: StateHeader;
+  pieces: Iterable<Buffer>;
+} {
+  const reader = new SnapshotHeaderReader();
+  for (let next = snapshot.next(); next.done !== true; next = snapshot.next()) {
+    const read = reader.write(next.value);
+    if (read !== null)
+      return { header: read.header, pieces: Iterator.concat([read.rest], Iterator.from(snapshot)) };
   }
-  if (headPieces !== null)
-    throw new BackupError("DAMAGED", "the snapshot is truncated inside its header");
+  throw new BackupError("DAMAGED", "the snapshot is truncated inside its header");
 }

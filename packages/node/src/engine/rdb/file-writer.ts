@@ -95,17 +95,20 @@ export class RdbFileWriter {
   constructor(facts: ReadonlyMap<string, string>, target: RdbTarget = ANY_REDIS) {
     const output = this.#output;
     output.raw(Buffer.from(canRead(target, VALKEY_9) ? "VALKEY080" : "REDIS0009"));
-    for (const [name, value] of facts) {
-      output.byte(Part.Fact);
-      output.rawString(Buffer.from(name));
-      output.rawString(Buffer.from(value));
-    }
+    for (const [name, value] of facts) this.fact(name, value);
     output.raw(Buffer.of(Part.Database, this.#database));
   }
 
   /** Whether enough bytes are waiting for `take`. */
   get isFull(): boolean {
     return this.#output.sizeBytes >= PIECE_BYTES;
+  }
+
+  /** Readers skip a field that they do not know, also between two keys. */
+  fact(name: string, value: string): void {
+    this.#output.byte(Part.Fact);
+    this.#output.rawString(Buffer.from(name));
+    this.#output.rawString(Buffer.from(value));
   }
 
   library(code: Uint8Array): void {
@@ -118,6 +121,11 @@ export class RdbFileWriter {
     output.rawString(name);
     if (encoded !== null) output.raw(encoded, 1);
     else if (value !== null) output.rawString(value);
+  }
+
+  /** Continues the value of the last key. */
+  append(bytes: Uint8Array): void {
+    this.#output.raw(bytes);
   }
 
   string({ database, expireAtMs, buffer, keyStart, keyEnd, valueEnd }: StringRecord): void {

@@ -10,6 +10,7 @@
  * Strings are written raw or as integers. Compression is only read.
  */
 const ROOM_BYTES = 256;
+const FLUSHED_BYTES_MIN: number = 64 * 1024;
 const INTEGER_TEXT_BYTES_MAX = 11;
 /** Up to this length, a loop copies faster than a native call. */
 const LOOP_BYTES_MAX = 32;
@@ -18,9 +19,12 @@ const ZERO = 0x30;
 
 export class ValueOutput {
   #bytes: Buffer;
+  readonly #flush: ((bytes: Buffer) => void) | undefined;
   sizeBytes = 0;
 
-  constructor(roomBytes: number = ROOM_BYTES) {
+  /** With `flush`, the output is passed on in parts instead of growing, and `bytes` has the rest. A part is valid during the call. */
+  constructor(roomBytes: number = ROOM_BYTES, flush?: (bytes: Buffer) => void) {
+    this.#flush = flush;
     this.#bytes = Buffer.allocUnsafe(roomBytes);
   }
 
@@ -107,6 +111,11 @@ export class ValueOutput {
 
   #room(bytes: number): void {
     if (this.sizeBytes + bytes <= this.#bytes.length) return;
+    if (this.#flush !== undefined && this.sizeBytes >= FLUSHED_BYTES_MIN) {
+      this.#flush(this.bytes);
+      this.sizeBytes = 0;
+      if (bytes <= this.#bytes.length) return;
+    }
     const larger = Buffer.allocUnsafe(Math.max(this.#bytes.length * 2, this.sizeBytes + bytes));
     this.#bytes.copy(larger, 0, 0, this.sizeBytes);
     this.#bytes = larger;

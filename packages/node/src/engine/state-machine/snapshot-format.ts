@@ -3,13 +3,7 @@
  *
  *   u32 length of the header   header, msgpack   records of the keyspace (storage/keyspace), to the end
  */
-import {
-  decodeMessagePack,
-  encodeMessagePack,
-  type InvalidKey,
-  type Keyspace,
-  type ColdRecord,
-} from "@ferrite/storage";
+import { decodeMessagePack, encodeMessagePack, type ColdRecord } from "@ferrite/storage";
 import { isAnchor, type AnchorRecord } from "./anchors.ts";
 import { ReplicaError, checkLevel } from "./errors.ts";
 import type { UserTableRecord } from "@ferrite/acl";
@@ -71,20 +65,21 @@ export class SnapshotHeaderReader {
   }
 }
 
+export interface RecordSink {
+  write(bytes: Uint8Array): void;
+  end(): void;
+}
+
 /** Parses a snapshot's body from arbitrarily split chunks: first the header, then the keyspace's records. */
 export class SnapshotReader {
-  readonly #restore: { write(bytes: Uint8Array): void; end(): void };
+  readonly #restore: RecordSink;
   readonly #onHeader: (header: StateHeader) => void;
   /** Null once the header has been read. */
   #head: SnapshotHeaderReader | null = new SnapshotHeaderReader();
 
-  /** With `onInvalid`, keys with invalid values are left out instead of failing the restore. */
-  constructor(
-    keyspace: Keyspace,
-    onHeader: (header: StateHeader) => void,
-    onInvalid?: (key: InvalidKey) => void,
-  ) {
-    this.#restore = keyspace.restore({ onInvalid });
+  /** `restore` is usually the result of `Keyspace.restore`. */
+  constructor(restore: RecordSink, onHeader: (header: StateHeader) => void) {
+    this.#restore = restore;
     this.#onHeader = onHeader;
   }
 

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { snapshotOf } from "../../../../storage/test/keyspace/snapshot-taking.ts";
 import { shardSetProblem } from "../../../src/app/backup/shard-set.ts";
 import type { ShardFacts } from "../../../src/app/export/state-head.ts";
-import { readStateKeys, type KeyVisitor } from "../../../src/app/export/state-keys.ts";
+import { readKeys } from "../export/read-keys.ts";
 import type { ShardRecord } from "../../../src/engine/shards/shard-state.ts";
 import type { SlotMap } from "../../../src/engine/shards/slot-map.ts";
 import { slotOf, type SlotRanges } from "../../../src/engine/shards/slots.ts";
@@ -48,7 +48,7 @@ it.each<[string, ShardFacts[]]>([
   expect(shardSetProblem(parts)).toContain(problem);
 });
 
-it("An export skips keys that have moved to another shard but are not deleted from the old shard yet", async () => {
+it("An export skips keys that have moved to another shard but are not deleted from the old shard yet", () => {
   const keyspace = new Keyspace({ hashSeed: 7 });
   const names = Array.from({ length: 20 }, (_, at) => `key:${at}`);
   for (const name of names) {
@@ -63,16 +63,7 @@ it("An export skips keys that have moved to another shard but are not deleted fr
     anchors: [],
     shard,
   });
-  const pieces = async function* (): AsyncGenerator<Buffer> {
-    yield Buffer.concat([header, snapshotOf(keyspace)]);
-  };
-  const read: string[] = [];
-  const visitor: KeyVisitor = {
-    onString: ({ buffer, keyStart, keyEnd }) =>
-      read.push(buffer.toString("utf8", keyStart, keyEnd)),
-    onKey: ({ name }) => read.push(name.toString()),
-  };
-  await Array.fromAsync(readStateKeys(pieces(), visitor));
+  const read = readKeys([Buffer.concat([header, snapshotOf(keyspace)])]).map(({ name }) => name);
   const own = names.filter((name) => slotOf(Buffer.from(name)) < 8192);
   expect(own.length).toBeLessThan(names.length);
   expect(read.toSorted()).toEqual(own.toSorted());

@@ -1,12 +1,14 @@
+import { tmpdir } from "node:os";
 import { expect, it, vi } from "vitest";
 import type { SnapshotMeta } from "@ferrite/raft";
 import { snapshotOf } from "../../../../storage/test/keyspace/snapshot-taking.ts";
 import { Keyspace } from "@ferrite/storage";
 import { RdbSender, type RdbDownloadPorts } from "../../../src/app/export/rdb-download.ts";
+import { BACKUP_IDLE_MS } from "../../../src/cluster/replica/snapshots/backups.ts";
+import { encodeHeader } from "../../../src/engine/state-machine/snapshot-format.ts";
 
-/** A minimal snapshot: its header is an empty map, and it has no keys. */
 const STATE = Buffer.concat([
-  Buffer.of(1, 0, 0, 0, 0x80),
+  encodeHeader({ sessions: [], timeMs: 0, users: { users: [] } as never, anchors: [] }),
   snapshotOf(new Keyspace({ hashSeed: 0 })),
 ]);
 
@@ -27,7 +29,8 @@ function prepared(ports: Partial<RdbDownloadPorts> = {}, waitingBytes = 0) {
     },
     logger: { warn: () => undefined },
     freeMemoryBytes: () => Infinity,
-    mayBlock: () => undefined,
+    temporary: tmpdir(),
+    coldLocation: () => undefined,
     ...ports,
   });
   const handshake = {
@@ -65,10 +68,27 @@ it("RdbSender sends the file's length first to a client that does not support EO
   expect(file).toHaveLength(Number(length));
 });
 
-it("RdbSender refuses a download if there is too little free memory, and releases the snapshot", async () => {
-  const { download, end, text } = prepared({ freeMemoryBytes: () => STATE.length });
-  await expect(download()).rejects.toThrow(/^OOM .*ferrite export/);
-  expect([text(), end.mock.calls.length]).toEqual(["", 1]);
+it("RdbSender needs no free memory for the data, and releases the snapshot", async () => {
+  const { download, end, text } = prepared({ freeMemoryBytes: () => 0 });
+  await download();
+  expect([text(), end.mock.calls.length]).toEqual([expect.stringContaining("REDIS00"), 1]);
+});
+
+it("RdbSender keeps reading its snapshot during a long download, so that the node keeps the files", async () => {
+  const offsets: number[] = [];
+  const read: RdbDownloadPorts["backups"]["read"] = (_name, { offsetBytes }, done) => {
+    offsets.push(offsetBytes);
+    done(STATE);
+  };
+  const begin: RdbDownloadPorts["backups"]["begin"] = (_name, _how, done) =>
+    done({ index: 1, sizeBytes: STATE.length } as SnapshotMeta);
+  const { download } = prepared({ backups: { begin, read, end: () => undefined } });
+  await download();
+  const usual = offsets.splice(0).length;
+  let nowMs = 0;
+  vi.spyOn(performance, "now").mockImplementation(() => (nowMs += BACKUP_IDLE_MS / 2));
+  await download();
+  expect(offsets).toHaveLength(usual + 1);
 });
 
 it.each([

@@ -187,7 +187,7 @@ export class ColdMachine {
       },
       load: () => {
         const machine = newMachine(this.#port);
-        const reader = new SnapshotReader(machine.keyspace, (read) =>
+        const reader = new SnapshotReader(machine.keyspace.restore(), (read) =>
           machine.restoreHeader(read, at),
         );
         reader.write(Buffer.concat([header, isDone ? out.bytes() : finish(snapshot, out)]));

@@ -162,7 +162,7 @@ describe("the state machine's handling of feature levels (O13)", () => {
     const later = newMachine(50);
     later.members.raise(50, "9.9.9");
     const body = encodeHeader(later.header());
-    const reader = new SnapshotReader(machine.keyspace, (header) =>
+    const reader = new SnapshotReader(machine.keyspace.restore(), (header) =>
       machine.restoreHeader(header, { index: 1, term: 1, configuration: THREE }),
     );
     expect(() => reader.write(body)).toThrow(/feature level 50.*run version 9\.9\.9 or later/);

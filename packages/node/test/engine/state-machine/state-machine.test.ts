@@ -306,7 +306,7 @@ describe("the replicated state machine", () => {
     const bytes = Buffer.concat(pieces);
     for (const size of [1, 7, 1000, bytes.length]) {
       const copy = machine();
-      const reader = new SnapshotReader(copy.keyspace, (header) => {
+      const reader = new SnapshotReader(copy.keyspace.restore(), (header) => {
         copy.restoreHeader(header, { index: 1, term: 1, configuration: CONFIGURATION });
       });
       for (let at = 0; at < bytes.length; at += size) reader.write(bytes.subarray(at, at + size));
@@ -317,7 +317,8 @@ describe("the replicated state machine", () => {
   });
 
   it("refuses a truncated snapshot or an invalid header", () => {
-    const readerOf = (): SnapshotReader => new SnapshotReader(machine().keyspace, () => undefined);
+    const readerOf = (): SnapshotReader =>
+      new SnapshotReader(machine().keyspace.restore(), () => undefined);
     expect(() => readerOf().end()).toThrow(/ends inside its header/);
     expect(() => readerOf().write(Buffer.of(255, 255, 255, 255))).toThrow(
       /claims 4294967295 bytes/,

@@ -193,7 +193,7 @@ describe("a transaction that the state machine applies", () => {
     const changes = machine.changes.stamps.count;
     apply(machine, [request("SET k7 w")]);
     const restored = newMachine(0);
-    const reader = new SnapshotReader(restored.keyspace, (header) =>
+    const reader = new SnapshotReader(restored.keyspace.restore(), (header) =>
       restored.restoreHeader(header, {
         index: machine.appliedIndex,
         term: 1,

@@ -356,7 +356,7 @@ describe("audit log anchors (checkpoints of each node's audit log)", () => {
 describe("a snapshot's header", () => {
   function read(bytes: Buffer): StateMachine {
     const copy = newMachine();
-    const reader = new SnapshotReader(copy.keyspace, (header) =>
+    const reader = new SnapshotReader(copy.keyspace.restore(), (header) =>
       copy.restoreHeader(header, { index: 1, term: 1, configuration: CONFIGURATION }),
     );
     reader.write(bytes);
@@ -479,7 +479,7 @@ describe("search indexes", () => {
     create(0, "\u007f:");
     const copy = newMachine();
     const at = { index: machine.appliedIndex, term: 1, configuration: CONFIGURATION };
-    new SnapshotReader(copy.keyspace, (header) => copy.restoreHeader(header, at)).write(
+    new SnapshotReader(copy.keyspace.restore(), (header) => copy.restoreHeader(header, at)).write(
       encodeHeader(machine.header()),
     );
     expect(copy.searchIndexes.all()).toEqual(machine.searchIndexes.all());

@@ -10,7 +10,7 @@ import {
 import { dirname } from "node:path";
 import { crc32 } from "node:zlib";
 import type { ColdSegment } from "../../keyspace/cold/cold-segments.ts";
-import type { ColdStore, SegmentRange } from "../ports.ts";
+import type { ColdLocation, ColdStore, SegmentRange } from "../ports.ts";
 import {
   checkAtRestKeys,
   makeEnvelope,
@@ -164,6 +164,11 @@ export class ColdFiles implements ColdStore {
       new ScheduledFileSystem(fileSystem, (step) => this.#steps.push(step)),
       () => this.#background,
     );
+  }
+
+  get location(): ColdLocation {
+    const { directory, clusterId, groupId } = this.#options;
+    return { directory, clusterId, groupId, encryption: this.#keys };
   }
 
   list(): readonly ColdSegment[] {

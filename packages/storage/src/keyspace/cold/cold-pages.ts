@@ -15,6 +15,7 @@ import { pagedValueOf, type Collections } from "../values/stored-types.ts";
 import { UNFINISHED_TREES } from "../values/unfinished-trees.ts";
 import { TYPE_MASK, ValueType } from "../values/value-type.ts";
 import type { ColdSegments, ColdPlace } from "./cold-segments.ts";
+import { dropLeaves, type LeafRun } from "./lost-leaves.ts";
 
 /** A merged leaf still fits into a block of the arena when a write makes it resident. */
 export const MERGED_BYTES_MAX = 16_000;
@@ -121,6 +122,39 @@ export class ColdPages {
         return true;
       });
     }
+  }
+
+  /** Like `forEachPlace`, and says which elements each leaf holds. */
+  forEachLeaf(ref: EntryRef, visit: (place: ColdPlace, id: number, leaf: LeafRun) => void): void {
+    if (this.count === 0) return;
+    for (const [tree, treePlace] of this.#layoutOf(ref).entries()) {
+      if (!isMovable(treePlace)) continue;
+      walkLeaves(this.#pages, this.#rootOf(ref, treePlace), 0, (id, rank, count) => {
+        const place = this.placeOf(id);
+        if (place !== null) visit(place, id, { tree, rank, count });
+        return true;
+      });
+    }
+  }
+
+  /** The leaves in sealed segments that `isChosen` accepts, with adjacent ones joined. */
+  runsOf(ref: EntryRef, isChosen: (place: ColdPlace, id: number) => boolean): LeafRun[] {
+    const runs: LeafRun[] = [];
+    this.forEachLeaf(ref, (place, id, leaf) => {
+      if (!isChosen(place, id)) return;
+      const last = runs.at(-1);
+      if (last?.tree !== leaf.tree || last.rank + last.count !== leaf.rank) runs.push(leaf);
+      else runs[runs.length - 1] = { ...last, count: last.count + leaf.count };
+    });
+    return runs;
+  }
+
+  /** Removes what `runsOf` has found, without reading it. Returns false if that has removed the key, as it does for an unfinished value. */
+  drop(ref: EntryRef, runs: readonly LeafRun[]): boolean {
+    if (this.#entries.live.store.entries.typeByte(ref) !== UNFINISHED_TREES)
+      return dropLeaves(this.#entries, this.#collections, ref, runs);
+    this.#entries.remove(ref);
+    return false;
   }
 
   /** Whether the leaf in the middle of the value is cold, which stands for the whole value in reports. */

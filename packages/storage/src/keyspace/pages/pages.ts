@@ -9,7 +9,7 @@
 import type { ByteRange, EntryRef } from "../entries/ports.ts";
 import { PAGE_ID_BYTES, readPageId, writePageId, type TreeRoot } from "./tree-root.ts";
 import type { ArenaOptions } from "../entries/arena.ts";
-import { PARTITIONS, type StubOwner } from "../entries/entry-layout.ts";
+import { PARTITIONS, type Stub, type StubOwner } from "../entries/entry-layout.ts";
 import { assertInvariant } from "../entries/errors.ts";
 import { LiveEntries } from "../entries/live-entries.ts";
 import { addToInnerCount, innerEnd, innerPageId } from "./inner-page.ts";
@@ -133,6 +133,8 @@ export class Pages {
   #notedCount = 0;
   /** If set, `checkTree` adds the number of each page that it visits. */
   checked: number[] | null = null;
+  /** Recognizes the pages that a restore has moved to segments to save memory (`RestoreOptions.isShort`). */
+  isSpooled: ((stub: Stub) => boolean) | null = null;
   /** The cold leaf that was entered last. Only the read-ahead hint depends on it. */
   lastColdLeaf: WalkPosition | null = null;
   /** Avoids reading the metadata page before each command. */
@@ -162,6 +164,12 @@ export class Pages {
     const known = index.recentOfNumber(low);
     if (known !== 0 && entries.keyIsNumber(known, low, high)) return known;
     return index.findNumber(hashOf(low, high), low, high);
+  }
+
+  /** Whether the page was cold in the snapshot already. Validation does not read such a page. */
+  wasCold(ref: EntryRef): boolean {
+    const { wide } = this.live.store.entries;
+    return wide.isCold(ref) && this.isSpooled?.(wide.stubOf(ref)) !== true;
   }
 
   /** `find` for a page that is about to be searched, and is probably not in the CPU cache. */

@@ -295,8 +295,9 @@ export class TreePath {
     this.#pages.lastColdLeaf = { leafId, ids, height, isBackward };
   }
 
+  /** See `Pages.wasCold`. */
   get isLeafCold(): boolean {
-    return this.#pages.live.store.entries.wide.isCold(this.leafRef);
+    return this.#pages.wasCold(this.leafRef);
   }
 
   get leafStart(): number {

@@ -31,16 +31,21 @@ export function checkTree(pages: Pages, shape: TreeShape, root: TreeRoot): numbe
 
   /** Returns the number of elements in the subtree. A cold leaf is not read, so it has the `claimed` number. */
   function checkPage(id: number, height: number, claimed: number): number {
-    const ref = pages.lookup(id);
-    demand(ref !== 0 && id !== 0, "a page is missing");
+    const stored = pages.lookup(id);
+    demand(stored !== 0 && id !== 0, "a page is missing");
     pages.checked?.push(id);
     pageCount += 1;
     demand(pageCount <= pages.count, "a page is there twice");
-    if (entries.wide.isCold(ref)) {
+    if (pages.wasCold(stored)) {
       demand(height === 0 && shape.mayBeCold === true, "a page cannot be cold");
-      demand(claimed > 0 && claimed <= entries.valueLength(ref), "a cold leaf is counted wrongly");
+      demand(
+        claimed > 0 && claimed <= entries.valueLength(stored),
+        "a cold leaf is counted wrongly",
+      );
       return claimed;
     }
+    // All other code expects inner pages in memory, and a restore cannot tell them from leaves when it spools them.
+    const ref = height === 0 ? stored : pages.live.resident(stored);
     const buffer = entries.valueBuffer(ref);
     const start = entries.valueStart(ref);
     const end = start + entries.valueLength(ref);

@@ -16,7 +16,7 @@ import { memoryLimit } from "../../../platform/os/memory-limit.ts";
 export interface LiveReplicaViewOptions {
   readonly replica: Replica;
   readonly logger: ReplicaSourcePorts["logger"];
-  readonly config: ReplicaSourcePorts["config"];
+  readonly config: () => ReturnType<ReplicaSourcePorts["config"]> & { readonly dataDir: string };
   readonly genesis: Genesis;
   /** This node with its bound addresses. */
   readonly self: Member;
@@ -67,7 +67,8 @@ export function liveReplicaView(options: LiveReplicaViewOptions): LiveReplicaVie
       backups,
       logger,
       freeMemoryBytes: () => memoryLimit().bytes - process.memoryUsage.rss(),
-      mayBlock: () => replica.busy.commandBegins(),
+      temporary: config().dataDir,
+      coldLocation: () => replica.tiering?.tier.store.location,
     }),
     access: replica.access,
     anchors: replica.anchors,

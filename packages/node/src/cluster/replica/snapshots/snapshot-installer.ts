@@ -38,7 +38,7 @@ export function restoreSnapshot(
   done: (error: Error | null) => void,
   onProgress: (readBytes: number) => void = () => undefined,
 ): void {
-  const reader = new SnapshotReader(machine.keyspace, (header) =>
+  const reader = new SnapshotReader(machine.keyspace.restore(), (header) =>
     machine.restoreHeader(header, meta),
   );
   let offsetBytes = 0;

@@ -49,11 +49,9 @@ function writeHash(
   { nowMs, target }: DumpOptions,
 ): void {
   hashes.open(ref, nowMs);
-  const deadlines = hashes.haveDeadlines ? deadlinesOf(hashes) : [];
-  const earliestMs = deadlines.reduce(
-    (least, at) => (at > 0 ? Math.min(least, at) : least),
-    Infinity,
-  );
+  let earliestMs = Infinity;
+  while (hashes.isExpiring && hashes.next())
+    earliestMs = Math.min(earliestMs, hashes.currentDeadlineMs || Infinity);
   const isExpiring = earliestMs < Infinity;
   const expiringForm = canRead(target, VALKEY_9) ? VALKEY_EXPIRING_HASH : RDB_EXPIRING_HASH;
   const form = isExpiring ? expiringForm : RDB_HASH;
@@ -61,21 +59,13 @@ function writeHash(
   if (form === RDB_EXPIRING_HASH) output.int64(earliestMs);
   output.length(hashes.length);
   hashes.begin();
-  for (let rank = 0; hashes.next(); rank += 1) {
+  while (hashes.next()) {
+    const deadlineMs = hashes.currentDeadlineMs;
     // Redis stores the offset from the earliest expiry plus 1, or 0 for no expiry.
     if (form === RDB_EXPIRING_HASH)
-      output.length(deadlines[rank] === 0 ? 0 : deadlines[rank] - earliestMs + 1);
+      output.length(deadlineMs === 0 ? 0 : deadlineMs - earliestMs + 1);
     output.string(hashes.buffer, hashes.fieldStart, hashes.fieldEnd);
     output.string(hashes.buffer, hashes.valueStart, hashes.valueEnd);
-    if (form === VALKEY_EXPIRING_HASH) output.int64(deadlines[rank] === 0 ? -1 : deadlines[rank]);
+    if (form === VALKEY_EXPIRING_HASH) output.int64(deadlineMs === 0 ? -1 : deadlineMs);
   }
-}
-
-/** Returns the expiry times in field order. */
-function deadlinesOf(hashes: KeyspaceApi["hashes"]): number[] {
-  const names: Buffer[] = [];
-  while (hashes.next()) {
-    names.push(Buffer.from(hashes.buffer.subarray(hashes.fieldStart, hashes.fieldEnd)));
-  }
-  return names.map((name) => (hashes.find(name, 0, name.length) ? hashes.deadlineMs : 0));
 }

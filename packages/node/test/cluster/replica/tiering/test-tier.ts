@@ -7,6 +7,7 @@ import type { StateMachine } from "../../../../src/engine/state-machine/state-ma
 import { TABLE } from "../../../engine/state-machine/cold-machine.ts";
 
 export class ManualStore implements ColdStore {
+  readonly location = { directory: "", clusterId: "", groupId: 0, encryption: null };
   readonly files: Map<number, { segment: ColdSegment; bytes: Buffer }> = new Map();
   /** The reads and writes that wait for `finish`. */
   readonly pending: (() => void)[] = [];

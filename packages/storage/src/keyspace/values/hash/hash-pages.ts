@@ -81,6 +81,12 @@ export class HashPages implements PagedValue {
     if (this.#isUnlisted(ref)) this.takeKey(ref);
   }
 
+  /** For fields that are gone already. `names` have their hash prefix. */
+  removeDeadlines(ref: EntryRef, names: readonly ByteRange[]): void {
+    this.#deadlines.open(ref);
+    for (const name of names) this.#deadlines.change(ref, name, 0);
+  }
+
   imported(ref: EntryRef): void {
     this.takeKey(ref);
   }

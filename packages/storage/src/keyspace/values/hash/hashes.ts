@@ -301,6 +301,17 @@ export class Hashes {
     return this.#deadlines.of(this.#name.buffer, this.#name.start, this.#name.end);
   }
 
+  /** Like `deadlineMs`, for the field that `next` has moved to. */
+  get currentDeadlineMs(): number {
+    if (!this.#isExpiring) return 0;
+    return this.#deadlines.of(this.buffer, this.fieldStart - HASH_PREFIX_BYTES, this.fieldEnd);
+  }
+
+  /** Whether a field of the open hash may have a deadline. */
+  get isExpiring(): boolean {
+    return this.#isExpiring;
+  }
+
   /** Sets the deadline of an existing field, or removes it for 0. `timeMs` must be below 2^48. */
   setDeadline(field: ByteRange, timeMs: number): void {
     if (!this.#isExpiring && timeMs === 0) return;

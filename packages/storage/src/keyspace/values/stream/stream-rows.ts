@@ -31,6 +31,11 @@ export interface StreamTrim {
   readonly limit: number;
 }
 
+interface RowRun {
+  readonly rank: number;
+  readonly count: number;
+}
+
 export class StreamRows {
   readonly #trees: StreamTrees;
   readonly #head: StreamHead;
@@ -146,6 +151,31 @@ export class StreamRows {
     if (head.firstId.compare(id) === 0) this.#findFirst();
     if (head.maxDeletedId.compare(id) < 0) head.maxDeletedId.copyOf(id);
     return true;
+  }
+
+  /** The number of entries in these rows, and bounds on their IDs. It reads no row. */
+  contentsOf({ rank, count }: RowRun): { entries: number; from: StreamId; to: StreamId } {
+    const { at } = this.#trees.sizes;
+    const [from, to] = [new StreamId(), new StreamId().copyOf(this.#head.lastId)];
+    if (rank + count < this.#head.sizes.count) {
+      this.sizeAt(rank + count);
+      to.copy(at.buffer, at.keyStart).decrement();
+    }
+    let entries = 0;
+    for (let row = rank + count - 1; row >= rank; row -= 1) entries += this.sizeAt(row).entries;
+    return { entries, from: from.copy(at.buffer, at.keyStart), to };
+  }
+
+  /** Removes unreadable rows, whose entries then count as deleted. `runs` are in ascending order. */
+  drop(runs: readonly RowRun[]): void {
+    const head = this.#head;
+    for (const run of runs.toReversed()) {
+      const { entries, to } = this.contentsOf(run);
+      head.length -= entries;
+      if (head.maxDeletedId.compare(to) < 0) head.maxDeletedId.copyOf(to);
+      this.#removeRows(run.rank, run.count);
+    }
+    this.#findFirst();
   }
 
   /** Removes the oldest entries and returns how many. */
