@@ -103,7 +103,7 @@ describe("a node's trust that its ACL state is up to date", () => {
     freshness.tick();
     nowMs += 9900;
     requests.shift()!(null);
-    expect(refusal()).toMatch(/since it was started/);
+    expect(refusal()).toMatch(/^LOADING/);
     runTo(nowMs + 10, null);
     nowMs += 9000;
     expect(refusal()).toBeNull();

@@ -12,6 +12,7 @@
  * requests need a quorum too, so a deposed or partitioned leader gets no confirmation. Heartbeats would not suffice: their commit index is
  * capped at the follower's match index, so a node whose replies are lost would consider itself fresh forever.
  */
+import { LOADING } from "../../../engine/commands/error-texts.ts";
 
 export interface FreshnessPorts {
   /** Keeps counting while the machine is suspended. */
@@ -64,6 +65,8 @@ export class Freshness {
   #question: { readonly askedAtMs: number; readonly done: Confirmation } | null = null;
   /** The last confirmed request. */
   #confirmed: Moment = { askedAtMs: -Infinity, busyMs: 0 };
+  /** The last confirmation came too late to resume on, and the next one has not ended. */
+  #wasTooOld = false;
   #delay: PromiseWithResolvers<void> | null = null;
   /** When the last check of the standby ended, or null while one runs. */
   #standbyCheckedAtMs: number | null = -Infinity;
@@ -101,6 +104,8 @@ export class Freshness {
     const { stalenessMs } = this;
     if (stalenessMs >= this.#maxStalenessMs) {
       if (this.#standbyCheckedAtMs === null) return CHECKING_STANDBY;
+      // The node has caught up, but clients that wait for the end of its start must go on waiting.
+      if (this.#wasTooOld && stalenessMs === Infinity) return LOADING;
       return refusalText(stalenessMs, this.#ports);
     }
     this.#asksLeft = ASKS_PER_CLOCK_READ - 1;
@@ -184,7 +189,8 @@ export class Freshness {
     const done: Confirmation = (errorText) => {
       if (this.#question !== question) return;
       this.#question = null;
-      if (errorText !== null || this.#isTooOldToResume(question)) return;
+      this.#wasTooOld = errorText === null && this.#isTooOldToResume(question);
+      if (errorText !== null || this.#wasTooOld) return;
       // The entries that this request waited for may have made the other shards' confirmation necessary.
       if (!asksOtherShards && this.#ports.needsOtherShards?.() === true) return;
       if (this.#awaitsStandby()) return;
