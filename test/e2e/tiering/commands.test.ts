@@ -48,6 +48,23 @@ it("reads, writes, transactions and scripts load their values from disk without 
   expect(await blockingReads(cluster)).toBe(0);
 });
 
+it("reads behind a pipelined write wait for the pages that only that write has led them to", async () => {
+  await client.call("RPUSH", "queue", ...range(0, 100).map((at) => valueOf(at)));
+  await onDisk(cluster);
+  const replies = await Promise.all([
+    client.call("LTRIM", "queue", "39", "-1"),
+    client.call("LINDEX", "queue", "20"),
+    client.call("PING"),
+    client.call("LTRIM", "queue", "9", "-1"),
+    client.call("MULTI"),
+    client.call("LINDEX", "queue", "40"),
+    client.call("EXEC"),
+    client.call("DEL", "queue"),
+  ]);
+  expect(replies).toEqual(["OK", valueOf(59), "PONG", "OK", "OK", "QUEUED", [valueOf(88)], 1]);
+  expect(await blockingReads(cluster)).toBe(0);
+});
+
 it("SORT loads the values of its BY and GET patterns from disk without blocking the event loop", async () => {
   const ids = range(0, 100).map((id) => `id${id}`);
   await client.call("RPUSH", "ids", ...ids);

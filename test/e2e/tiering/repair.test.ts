@@ -181,6 +181,61 @@ it("a single node refuses only the requests that need a corrupt value, and lets 
   await expectValues(cluster, 0, KEYS);
 });
 
+it("FERRITE.DROPLOST removes only the pages that no member has, and only while all members can be asked", async () => {
+  cluster = await startTiered(AT_ONCE);
+  const writes = (key: number): [string, ...string[]][] => [
+    ["RPUSH", "list", valueOf(key)],
+    ["HSETEX", "hash", "EX", "1000", "FIELDS", "1", `${key}`, valueOf(1000 + key)],
+    ["XADD", "stream", `1-${key + 1}`, "f", valueOf(2000 + key)],
+    ["ZADD", "zset", `${key}`, valueOf(3000 + key)],
+  ];
+  const client = await cluster.client(0);
+  const queued = [["MULTI"], ...KEYS.flatMap(writes), ["SET", "string", valueOf(4000)], ["EXEC"]];
+  await Promise.all(queued.map(([name, ...words]) => client.call(name, ...words)));
+  await onDisk(cluster);
+  for (const node of [0, 1, 2]) for (const key of [50, 1050, 2050, 3050, 4000]) corrupt(node, key);
+  // This page is intact on one member.
+  for (const node of [0, 1]) corrupt(node, 150);
+  const dropLost = (key: string, ...more: string[]) =>
+    cluster.call(1, "FERRITE.DROPLOST", key, ...more);
+  const follower = (await cluster.leader()) === 0 ? 2 : 0;
+  await cluster.end(follower, "SIGTERM");
+  expect(((await dropLost("list")) as RespError).text).toMatch(/^ERR a member could not be asked/);
+  cluster.spawn(follower);
+  await cluster.ready(follower);
+  expect(((await dropLost("list", "1:0")) as RespError).text).toBe("ERR syntax error");
+
+  const lost = new Map<string, unknown>();
+  for (const key of ["list", "hash", "stream", "zset", "string", "missing"]) {
+    await until(`the loss of ${key} is certain`, async () => {
+      return typeof lost.set(key, await dropLost(key)).get(key) === "number";
+    });
+  }
+  // A sorted set has each member twice.
+  expect(["zset", "string", "missing"].map((key) => lost.get(key))).toEqual([0, 1, 0]);
+  expect(await dropLost("list")).toBe(0);
+  for (const node of [0, 1, 2]) {
+    const read = async (name: string, ...words: string[]): Promise<string[]> =>
+      [await cluster.call(node, name, ...words)].flat(3) as string[];
+    const contents = [
+      ["list", 0, await read("LRANGE", "list", "0", "-1")],
+      ["hash", 1000, await read("HVALS", "hash")],
+      ["stream", 2000, await read("XRANGE", "stream", "-", "+")],
+      ["zset", 3000, await read("ZRANGE", "zset", "0", "-1")],
+    ] as const;
+    for (const [key, first, values] of contents) {
+      const absent = KEYS.filter((at) => !values.includes(valueOf(first + at)));
+      expect(absent, key).toHaveLength(lost.get(key) as number);
+      expect(absent.length).toBeLessThan(5);
+      expect(absent.includes(50)).toBe(key !== "zset");
+    }
+  }
+  await cluster.end(2, "SIGKILL");
+  cluster.spawn(2);
+  await cluster.ready(2);
+  await expectEqualStates(cluster);
+});
+
 it("a restarted node exits if its peers have deleted a segment file that it needs for a repair, and recovers all data at its next start", async () => {
   cluster = await startTiered(AT_ONCE);
   await fill(cluster, 0, KEYS);

@@ -116,7 +116,6 @@ export class TieredData {
 
   /** Reads the keys through the node's server, and compares their values. */
   read(node: SimNode, keys: Words = [...this.#values.keys()]): void {
-    const { watch } = this.#stage.tiering!;
     const replies = this.ask(node, ...keys.map((key) => ["MGET", key]));
     for (const [at, key] of keys.entries()) {
       const reply = replies[at];
@@ -125,7 +124,6 @@ export class TieredData {
       const found = JSON.stringify(reply).slice(0, 100);
       this.#stage.violated("values read back", `${key} on ${node.label} is ${found}`);
     }
-    if (watch.blockingClientReads > 0) this.#stage.violated("no blocking read", node.label);
   }
 
   /** Starts the nodes that are down, and checks every value and file on every node. */

@@ -139,17 +139,7 @@ export function newReplica(life: ReplicaLife): Replica {
   const { node, options, opened, clock, schedule, ticker } = life;
   const { id } = node.member;
   const random = options.prng.fork();
-  class ObservedReplica extends Replica {
-    override runRead(...read: Parameters<Replica["runRead"]>): void {
-      node.cold.isInClientRead = true;
-      try {
-        super.runRead(...read);
-      } finally {
-        node.cold.isInClientRead = false;
-      }
-    }
-  }
-  return new (options.tiering === undefined ? Replica : ObservedReplica)(
+  return new Replica(
     {
       nodeId: id,
       genesis: options.genesis,

@@ -214,8 +214,7 @@ class World {
       trace: (line) => this.#tracer.line(line),
     });
     this.#evictions = new Evictions(apart(EVICTION_STREAM));
-    this.#tiering =
-      tiering && cold ? new TieringPart(tiering, cold, apart(TIERING_STREAM)) : null;
+    this.#tiering = tiering && cold ? new TieringPart(tiering, cold, apart(TIERING_STREAM)) : null;
     this.#bank = new Bank(apart(BANK_STREAM));
     this.#queue = new QueueWorkers(apart(QUEUE_STREAM));
     this.#pubsub = new PubSubWorkload(apart(PUBSUB_STREAM));

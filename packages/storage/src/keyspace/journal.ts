@@ -6,10 +6,15 @@ import { EntryJournal, type JournalSize } from "./entries/entry-journal.ts";
 import type { LiveEntries } from "./entries/live-entries.ts";
 import type { Pages } from "./pages/pages.ts";
 
-/** State outside the entries that rarely changes within a request. */
+/** State outside the entries. */
 export interface Restorable {
-  /** Returns a function that restores the present state. */
-  capture(): () => void;
+  /** Returns a function that restores the present state. It gets the argument of `rollBack`. */
+  capture(): (willRunAgain: boolean) => void;
+}
+
+/** Keeps the array's memory, which setting its length would free, so that an ordinary request allocates nothing here. */
+function empty(items: unknown[]): void {
+  while (items.length > 0) items.pop();
 }
 
 export class Journal implements JournalSize {
@@ -23,10 +28,10 @@ export class Journal implements JournalSize {
   readonly #keyImages: EntryJournal;
   readonly #pageImages: EntryJournal;
   readonly #onRolledBack: () => void;
-  #undos: ((willRunAgain: boolean) => void)[] | null = null;
-  #captured: Set<Restorable> | null = null;
+  readonly #undos: ((willRunAgain: boolean) => void)[] = [];
+  readonly #captured: Restorable[] = [];
   #effects: (() => void)[] | null = null;
-  #cleanups: (() => void)[] | null = null;
+  readonly #cleanups: (() => void)[] = [];
 
   /** `onRolledBack` refreshes what is derived from the entries. */
   constructor(keys: LiveEntries, pages: Pages, onRolledBack: () => void) {
@@ -47,36 +52,34 @@ export class Journal implements JournalSize {
   }
 
   commit(): void {
-    const cleanups = this.#cleanups;
     const effects = this.#effects;
     this.#detach();
     this.#close();
-    if (cleanups !== null) for (const cleanUp of cleanups) cleanUp();
+    this.#cleanUp();
     if (effects !== null) for (const effect of effects) effect();
   }
 
   /** `willRunAgain` is passed to the functions of `onRollBack`. */
   rollBack(willRunAgain = false): void {
     this.#detach();
-    for (const undo of this.#undos?.toReversed() ?? []) undo(willRunAgain);
+    for (let at = this.#undos.length - 1; at >= 0; at--) this.#undos[at](willRunAgain);
     this.#keyImages.rollBack();
     this.#pageImages.rollBack();
     this.#pages.rolledBack();
-    const cleanups = this.#cleanups;
     this.#close();
     this.#onRolledBack();
-    if (cleanups !== null) for (const cleanUp of cleanups) cleanUp();
+    this.#cleanUp();
   }
 
   /** Registers how a change is undone. Later changes are undone first, and the entries last. It does nothing outside a request. */
   onRollBack(undo: (willRunAgain: boolean) => void): void {
-    if (this.isOpen) (this.#undos ??= []).push(undo);
+    if (this.isOpen) this.#undos.push(undo);
   }
 
   /** Call this before `state` changes. It is captured once per request. */
   preserve(state: Restorable): void {
-    if (!this.isOpen || this.#captured?.has(state) === true) return;
-    (this.#captured ??= new Set()).add(state);
+    if (!this.isOpen || this.#captured.includes(state)) return;
+    this.#captured.push(state);
     this.onRollBack(state.capture());
   }
 
@@ -93,7 +96,12 @@ export class Journal implements JournalSize {
 
   /** Runs `cleanUp` after the open request has been committed or rolled back. */
   afterEnd(cleanUp: () => void): void {
-    (this.#cleanups ??= []).push(cleanUp);
+    this.#cleanups.push(cleanUp);
+  }
+
+  #cleanUp(): void {
+    for (const cleanUp of this.#cleanups) cleanUp();
+    empty(this.#cleanups);
   }
 
   #detach(): void {
@@ -103,7 +111,9 @@ export class Journal implements JournalSize {
   #close(): void {
     this.isOpen = this.holdsEffects = false;
     this.copiedBytes = this.retainedBytes = 0;
-    this.#undos = this.#captured = this.#effects = this.#cleanups = null;
+    this.#effects = null;
+    empty(this.#undos);
+    empty(this.#captured);
     this.#keyImages.clear();
     this.#pageImages.clear();
   }

@@ -22,12 +22,6 @@ export interface ColdReports {
 
 export class ColdWatch {
   readonly count: (kind: string) => void;
-  clientReads = 0;
-  /**
-   * The number of client reads that blocked the event loop. A read that runs later than its dispatch, such as behind a pipelined
-   * write, blocks if its value has moved to disk meanwhile.
-   */
-  blockingClientReads = 0;
   /** The largest total length that the cold values have had. */
   liveBytesMax = 0;
   readonly #problem: (sentence: string) => void;
@@ -58,6 +52,8 @@ export class ColdWatch {
       },
       expect: (place) => !isPeeking() && tier.expect(place),
       prefetch: (places) => tier.prefetch(places),
+      readOnward: () => tier.readOnward(),
+      worked: (workNs) => tier.worked(workNs),
       read: (place) => {
         const { segmentId, offsetBytes, lengthBytes } = place;
         const right = this.#segments
@@ -69,11 +65,7 @@ export class ColdWatch {
         const what = `${node.label} reads ${offsetBytes}+${lengthBytes} of segment ${segmentId}`;
         if (!right.equals(bytes))
           this.#problem(`cold reads are right: ${what} and gets wrong bytes`);
-        const { isInClientRead } = node.cold;
-        if (isInClientRead) this.clientReads++;
-        if (tier.blockingReads === blockingReads) return bytes;
-        if (isInClientRead) this.blockingClientReads++;
-        else this.#problem(`no blocking read: ${what}`);
+        if (tier.blockingReads > blockingReads) this.#problem(`no blocking read: ${what}`);
         return bytes;
       },
     };

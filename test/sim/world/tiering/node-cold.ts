@@ -49,7 +49,6 @@ export class NodeCold {
   /** The segments whose files a fault has corrupted or deleted. */
   readonly damagedIds: Set<number> = new Set();
   hadReadError = false;
-  isInClientRead = false;
   /** The newest process has stopped because of a cold value. */
   hasStopped = false;
   readonly #node: SimNode;

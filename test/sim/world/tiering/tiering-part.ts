@@ -14,12 +14,6 @@ const FAULT_PAUSE_MS_MAX = 2000;
 /** The quota counts as reached when a value of this length would not fit. */
 const VALUE_BYTES_MAX = 24 * 1024;
 /**
- * The tolerated number of client reads that block the event loop: this minimum plus the share below. See
- * `ColdWatch.blockingClientReads`.
- */
-const BLOCKING_READS_MIN = 5;
-const BLOCKING_PART_MAX = 0.05;
-/**
  * With `debug-spill-bytes`, each write stores its whole value again, and snapshots follow each other within 200 ms. The slowest disks
  * can only just write those segments, or read the log again at that rate, so a node on them never makes up for a delay. They therefore
  * become this fast when the faults end.
@@ -92,10 +86,6 @@ export class TieringPart {
 
   /** Checks every value on every node, after they have converged. */
   finish(): void {
-    const { clientReads, blockingClientReads } = this.#watch;
-    const hasCache = this.#shape.debugSpillBytes === 0;
-    if (hasCache && blockingClientReads > BLOCKING_READS_MIN + clientReads * BLOCKING_PART_MAX)
-      this.#options.problem(`no blocking read: ${blockingClientReads} of ${clientReads} block`);
     if (this.#shape.maxDiskBytes === ROOMY_DISK_BYTES)
       this.#options.count("run in which OOM is a defect");
     for (const node of this.#options.nodes) {

@@ -1,4 +1,5 @@
 /** The interface through which the RESP server submits reads and writes to the replica. */
+import type { ColdPlace, EntryRef } from "@ferrite/storage";
 import type { NeededValues } from "../../engine/state-machine/needed-values.ts";
 import type { DiskWait } from "../../engine/commands/views/cold-keys.ts";
 import type { Argv } from "../../engine/resp/argv.ts";
@@ -58,6 +59,8 @@ export interface ColdReads {
    * serving a blocked client could change it.
    */
   isUnchangedSinceApply(key: string, mayBeAwaited: boolean): boolean;
+  /** See `findLostParts`. */
+  findLost(ref: EntryRef, isWanted: () => boolean): Promise<readonly ColdPlace[] | string>;
 }
 
 export interface WritePath {

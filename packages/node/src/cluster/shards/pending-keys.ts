@@ -149,7 +149,7 @@ export class PendingKeys {
     const { position } = chunk;
     const { pages } = keyspace.cold;
     if (position !== undefined && pages.count > 0) {
-      const further = pages.placesBeyond(position, 2 * this.#exportOptions.chunkBytes);
+      const further = pages.placesBeyond(position, 2 * this.#exportOptions.chunkBytes).places;
       this.nextPages = [pages.placeOf(position.leafId) ?? [], further].flat();
     }
     if (chunk.steps.length > 0) {

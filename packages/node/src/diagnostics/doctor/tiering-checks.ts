@@ -33,8 +33,8 @@ export function coldValueChecks(
   if (lostValues > 0) {
     const symptom = `${lostValues} cold values are corrupt or missing, and no reachable member has them: ${keyList(lostKeys, lostValues)}`;
     const cause =
-      "commands that read these keys fail with IOERR; if no member is down, delete or overwrite " +
-      "the keys, or restore a backup";
+      "commands that read these keys fail with IOERR; if no member is down, restore a backup, or " +
+      "run FERRITE.DROPLOST KEY, which keeps the intact pages of a collection";
     return [error(name, { symptom, cause, command })];
   }
   if (missingSegments === 0) return [];

@@ -126,7 +126,9 @@ export interface ShardRecord {
 export const NO_OWNER = -1;
 
 /** The read-only view for commands. In an unsharded cluster every slot is owned. */
-export type SlotOwnership = Readonly<Omit<ShardState, "update" | "restore" | "onCopiedKeyChanged">>;
+export type SlotOwnership = Readonly<
+  Omit<ShardState, "update" | "capture" | "restore" | "onCopiedKeyChanged">
+>;
 
 export class ShardState {
   isSharded = false;
@@ -164,6 +166,14 @@ export class ShardState {
   /** Only in a sharded cluster. */
   update(changes: Partial<ShardRecord>): void {
     this.restore({ ...this.#record!, ...changes });
+  }
+
+  /** For the keyspace's journal. */
+  capture(): () => void {
+    const record = this.#record;
+    return () => {
+      if (this.#record !== record) this.restore(record);
+    };
   }
 
   /** @throws TypeError if the record is malformed */

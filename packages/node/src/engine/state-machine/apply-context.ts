@@ -1,5 +1,5 @@
 /** The context of write commands in apply. Time and randomness come from the log entry, so they are equal on every node. */
-import type { KeyspaceApi } from "@ferrite/storage";
+import type { KeyspaceApi, Restorable } from "@ferrite/storage";
 import type { LookupCounters, WriteContext } from "../commands/command.ts";
 import type { Computations } from "../commands/computations.ts";
 import type { KeyEvent } from "../commands/key-event.ts";
@@ -48,7 +48,7 @@ class EntryRandom {
   }
 }
 
-export class ApplyContext implements WriteContext {
+export class ApplyContext implements WriteContext, Restorable {
   readonly argv: Argv = new Argv();
   readonly keyspace: KeyspaceApi;
   readonly entryRandom: EntryRandom = new EntryRandom();
@@ -81,6 +81,8 @@ export class ApplyContext implements WriteContext {
   readonly audience: Audience = new Audience(this.argv);
   /** The client that waits for the reply. Undefined on all nodes but the client's own. */
   client: WriteClient | undefined = undefined;
+  #replyMark = 0;
+  #randomState = 0;
 
   constructor(
     keyspace: KeyspaceApi,
@@ -105,6 +107,20 @@ export class ApplyContext implements WriteContext {
     this.slots = parts.shards;
     this.requestTimes = parts.requestTimes;
   }
+
+  capture(): (willRunAgain: boolean) => void {
+    this.#replyMark = this.reply.mark?.() ?? 0;
+    this.#randomState = this.entryRandom.state;
+    return this.#restore;
+  }
+
+  /** A stopped request has used its time and random numbers on every node. Only this node repeats one. */
+  readonly #restore = (willRunAgain: boolean): void => {
+    this.reply.truncate?.(this.#replyMark);
+    if (!willRunAgain) return;
+    this.entryRandom.state = this.#randomState;
+    this.requestTimes.current = 0;
+  };
 
   get featureLevel(): number {
     return this.#members.level;

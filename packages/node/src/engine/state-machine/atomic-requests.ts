@@ -8,7 +8,8 @@ import type { ApplyContext } from "./apply-context.ts";
 import { isColdUnreadable, NOT_LOADED, ownMemoryError, ReplicaError } from "./errors.ts";
 import type { KeyChanges } from "./key-changes.ts";
 
-const UNDONE = " (all changes of the request were undone)";
+/** Follows the error of a request with several commands. */
+export const UNDONE = " (all changes of the request were undone)";
 
 /** Ends the whole request that is running. The message is the error reply of the command or script that was stopped. */
 export class RequestStopped extends Error {
@@ -36,16 +37,22 @@ export interface AtomicRequestsParts {
   readonly members: { readonly level: number };
 }
 
-const NOT_IN_MEMORY = new ValueAwaited(null, NOT_LOADED);
+export const NOT_IN_MEMORY: ValueAwaited = new ValueAwaited(null, NOT_LOADED);
+
+/**
+ * What becomes of a request that runs to its end.
+ *
+ *   commit      It takes effect.
+ *   discard     It is undone without a trace in the replicated state, because the other nodes may not run it.
+ *   certain     It takes effect, which a discarded run has shown already, so listeners are notified at once.
+ *   readAhead   It is discarded however it ends, and adds the values that it lacks to those of the interrupted request.
+ */
+export type Ending = "commit" | "discard" | "certain" | "readAhead";
 
 export class AtomicRequests {
   /** See `ApplyListener.diskWait`. */
   diskWait: DiskWait | undefined;
   readonly #parts: AtomicRequestsParts;
-  #shardRecord: ShardState["record"] = null;
-  #randomState = 0;
-  #replyMark = 0;
-  #attempt: DiskWait | undefined;
 
   constructor(parts: AtomicRequestsParts) {
     this.#parts = parts;
@@ -60,118 +67,59 @@ export class AtomicRequests {
     return keyspace.cold.segments.liveBytes > 0 && rollsBack(members.level);
   }
 
-  /** Runs a step that only a cold value can interrupt. @throws ValueAwaited */
-  attempt(context: ApplyContext, run: () => void): void {
-    if (!this.hasColdData) return run();
-    this.begin(context);
-    try {
-      run();
-    } catch (error) {
-      this.#awaitIfCold(error, context);
-      throw error;
-    }
-    this.commit();
-  }
-
-  /** Like `attempt`, for a step that changes nothing. */
-  attemptRead(read: () => number): number {
-    if (!this.hasColdData) return read();
-    this.diskWait?.begin();
-    try {
-      return read();
-    } catch (error) {
-      this.#awaitIfCold(error, null);
-      throw error;
-    } finally {
-      this.diskWait?.end();
-    }
-  }
-
-  /** Runs and undoes a write, which adds the values that it lacks to those of the attempt that has just been interrupted. */
-  rehearse(context: ApplyContext, run: () => void): void {
-    this.#open(context, false);
-    this.#attempt = this.diskWait;
-    this.#attempt?.resume();
-    try {
-      run();
-    } catch (error) {
-      if (error instanceof ReplicaError && error.code !== "OWN_DISK") throw error;
-    }
-    this.rewind(context);
-  }
-
-  /** A read that lacks a value ends without a reply instead of throwing, so a transaction calls this after each one. */
-  checkRead(): void {
-    if (this.#attempt?.hasMissed === true) throw AWAITED_VALUES;
-  }
-
-  /** `willCommit` says that a rehearsal has succeeded, so that listeners are notified at once. */
-  begin(context: ApplyContext, willCommit = false): void {
-    this.#open(context, willCommit);
-    if (willCommit || this.#parts.keyspace.cold.segments.liveBytes === 0) return;
-    this.#attempt = this.diskWait;
-    this.#attempt?.begin();
-  }
-
-  #open(context: ApplyContext, willCommit: boolean): void {
+  /**
+   * Returns null if the request has run to its end, and the error reply if it was stopped and undone.
+   * @throws ValueAwaited if it was undone to wait for the disk, or its error if the node cannot continue
+   */
+  run(context: ApplyContext, request: () => void, ending: Ending = "commit"): string | null {
     const { keyspace, changes, shards } = this.#parts;
-    this.#shardRecord = shards.record;
-    this.#randomState = context.entryRandom.state;
-    this.#replyMark = context.reply.mark?.() ?? 0;
-    keyspace.journal.begin(willCommit);
-    changes.begin();
-  }
-
-  commit(): void {
-    const { keyspace, changes } = this.#parts;
-    this.#endAttempt()?.release();
-    changes.commit();
-    keyspace.journal.commit();
+    const { journal } = keyspace;
+    const wait = keyspace.cold.segments.liveBytes > 0 ? this.diskWait : undefined;
+    journal.begin(ending === "certain");
+    journal.preserve(context);
+    journal.preserve(changes);
+    if (shards.isSharded) journal.preserve(shards);
+    if (ending === "readAhead") wait?.resume();
+    else if (ending !== "certain") wait?.begin();
+    try {
+      request();
+    } catch (error) {
+      const isFatal = error instanceof ReplicaError && error.code !== "OWN_DISK";
+      if (ending !== "readAhead" || isFatal) return this.#undo(error, wait);
+    }
+    if (ending === "discard" || ending === "readAhead") {
+      journal.rollBack(true);
+      wait?.end();
+      return null;
+    }
+    wait?.end();
+    wait?.release();
+    journal.commit();
     // The journal keeps commands from freeing old pages and flushed keys, so the request does its share now.
     if (keyspace.hasWaste) keyspace.makeRoom();
+    return null;
   }
 
-  /** Undoes the request so that it can run again. No other node does that, so it must leave no trace in the replicated state. */
-  rewind(context: ApplyContext): void {
-    this.#rollBack(context, true);
-    context.entryRandom.state = this.#randomState;
-    context.requestTimes.current = 0;
+  /** Like `run`, for a step that only a cold value can interrupt. Without cold data, it needs no journal. */
+  runStep(context: ApplyContext, step: () => void, ending: Ending = "commit"): void {
+    if (!this.hasColdData) return step();
+    const refusal = this.run(context, step, ending);
+    if (refusal !== null) throw new Error(`invariant: a step of apply was stopped: ${refusal}`);
   }
 
-  /**
-   * Undoes the request that has thrown `error`, and returns the error reply.
-   * @throws ValueAwaited if this node could not read a cold value, or `error` if the node cannot continue
-   */
-  stop(context: ApplyContext, error: unknown, note: string = UNDONE): string {
-    this.#awaitIfCold(error, context);
-    if (!(error instanceof RequestStopped || error instanceof OverBudget)) throw error;
-    this.#rollBack(context, false);
-    return `${error instanceof OverBudget ? error.replyText : error.message}${note}`;
-  }
-
-  /** `context` is null if there is nothing to undo. */
-  #awaitIfCold(error: unknown, context: ApplyContext | null): void {
+  #undo(error: unknown, wait: DiskWait | undefined): string {
+    const { journal, cold } = this.#parts.keyspace;
     const cause = isColdUnreadable(error) ? ownMemoryError("a request", error) : error;
-    if (!(cause instanceof ReplicaError) || cause.code !== "OWN_DISK") return;
-    const place = this.#parts.keyspace.cold.segments.lastRead;
-    if (context !== null) this.rewind(context);
-    throw cause.cause === AWAITED_VALUES ? NOT_IN_MEMORY : new ValueAwaited(place, cause);
-  }
-
-  #endAttempt(): DiskWait | undefined {
-    const attempt = this.#attempt;
-    this.#attempt = undefined;
-    attempt?.end();
-    return attempt;
-  }
-
-  #rollBack({ reply }: ApplyContext, willRunAgain: boolean): void {
-    const { keyspace, changes, shards } = this.#parts;
-    keyspace.journal.rollBack(willRunAgain);
-    const attempt = this.#endAttempt();
-    if (!willRunAgain) attempt?.release();
-    changes.rollBack();
-    if (shards.record !== this.#shardRecord) shards.restore(this.#shardRecord);
-    reply.truncate?.(this.#replyMark);
+    if (cause instanceof ReplicaError && cause.code === "OWN_DISK") {
+      const place = cold.segments.lastRead;
+      journal.rollBack(true);
+      wait?.end();
+      throw cause.cause === AWAITED_VALUES ? NOT_IN_MEMORY : new ValueAwaited(place, cause);
+    }
+    if (!(error instanceof RequestStopped || error instanceof OverBudget)) throw error;
+    journal.rollBack(false);
+    wait?.end();
+    wait?.release();
+    return error instanceof OverBudget ? error.replyText : error.message;
   }
 }

@@ -32,6 +32,8 @@ export interface BegunEntry {
   awaited: AwaitedValue | null;
   /** The reply of the next record, if that has begun and was undone. It is empty. */
   reply: Reply | null;
+  /** The client of the last record, if the reads that it has sent behind that write wait for the disk. */
+  readingClient: WriteClient | null;
 }
 
 export function beginEntry(
@@ -39,7 +41,16 @@ export function beginEntry(
   place: ServicePlace,
   clients: BegunEntry["clients"] = null,
 ): BegunEntry {
-  return { clients, place, records, ran: 0, rehearsed: 0, awaited: null, reply: null };
+  return {
+    clients,
+    place,
+    records,
+    ran: 0,
+    rehearsed: 0,
+    awaited: null,
+    reply: null,
+    readingClient: null,
+  };
 }
 
 /** Notes that `error` has interrupted the entry. @throws error, or its cause, if the caller cannot wait */
@@ -56,7 +67,14 @@ const GIVEN_UP =
   "UNKNOWNOUTCOME this node could not read a cold value that the write needs; the other nodes may have applied it";
 
 /** Replies to the clients that are left in an entry that awaits a value. */
-export function failRemainingClients({ clients, place, ran, reply }: BegunEntry): void {
+export function failRemainingClients({
+  clients,
+  place,
+  ran,
+  reply,
+  readingClient,
+}: BegunEntry): void {
+  readingClient?.readsResume?.();
   const left = clients?.slice(ran) ?? [];
   if (reply !== null) {
     const begun = left.shift();
@@ -88,7 +106,7 @@ export function rehearseLaterWrites(
   if (keyspace.cold.pages.count === 0) return;
   reader.open(data);
   for (let count = 0; count <= begun.ran; count++) reader.next();
-  atomic.rehearse(context, () => announceRecord(machine));
+  atomic.run(context, () => announceRecord(machine), "readAhead");
   keyspace.database = 0;
   if (begun.ran < begun.rehearsed) return;
   begun.rehearsed = begun.ran + 1 + REHEARSED_RECORDS_MAX;
@@ -104,7 +122,7 @@ export function rehearseLaterWrites(
     keyspace.database = context.database;
     if (!command.flags.includes("fast") || !mayReadCold(keyspace, command, argv)) continue;
     context.budget!.begin();
-    atomic.rehearse(context, () => commands.runWrite(command, context, undefined, reader));
+    atomic.run(context, () => commands.runWrite(command, context, undefined, reader), "readAhead");
   }
   machine.listener = listener;
   keyspace.database = 0;

@@ -42,22 +42,23 @@ export class ChangeStamps {
     this.#add(keyHash(buffer, start, end, database));
   }
 
-  /** Holds back the following changes until `commit` or `rollBack`. The count still rises with each. */
-  begin(): void {
+  /** Holds back the following changes until `release`. The count still rises with each. */
+  hold(): void {
     this.#heldCount = 0;
   }
 
-  commit(): void {
-    const held = this.#held;
-    const count = this.#heldCount;
-    this.rollBack();
-    for (let at = 0; at < count; at++) this.#add(held[at]);
-  }
-
-  rollBack(): void {
+  dropHeld(): void {
     this.count -= this.#heldCount;
     if (this.#heldCount > HELD_KEPT_MAX) this.#held = [];
+    this.#heldCount = 0;
+  }
+
+  release(): void {
+    const held = this.#held;
+    const count = this.#heldCount;
+    this.dropHeld();
     this.#heldCount = -1;
+    for (let at = 0; at < count; at++) this.#add(held[at]);
   }
 
   #add(hash: number): void {

@@ -7,7 +7,7 @@ import { isImportCommand } from "../commands/import.ts";
 import { isFull, KEYSPACE_FULL } from "../commands/memory-refusals.ts";
 import type { ApplyContext } from "./apply-context.ts";
 import type { ApplyListener } from "./apply-listener.ts";
-import { RequestStopped } from "./atomic-requests.ts";
+import { RequestStopped, UNDONE } from "./atomic-requests.ts";
 import { rollsBack } from "../replay/level-rules.ts";
 import type { ClusterSettings } from "./cluster-settings.ts";
 import { ownMemoryError } from "./errors.ts";
@@ -70,17 +70,11 @@ export class CommandsInApply {
     client: WriteClient | undefined,
   ): void {
     const { atomic, reader } = this.#parts;
-    atomic.begin(context);
-    try {
-      this.runWrite(command, context, client, reader);
-    } catch (error) {
-      // A plain command gives the same reply as it does without the journal.
-      const note = command.group === "scripting" ? undefined : "";
-      context.reply.error(atomic.stop(context, error, note));
-      client?.writeRan?.(command, context.argv);
-      return;
-    }
-    atomic.commit();
+    const refusal = atomic.run(context, () => this.runWrite(command, context, client, reader));
+    if (refusal === null) return;
+    // A plain command gives the same reply as it does without the journal.
+    context.reply.error(command.group === "scripting" ? refusal + UNDONE : refusal);
+    client?.writeRan?.(command, context.argv);
   }
 
   /** Runs a command that has been looked up already, with the permissions of `asker`. If the journal is open, a command that
@@ -135,7 +129,7 @@ export class CommandsInApply {
     if (shards.isSharded && admitWrite(shards, command, context.argv, keyspace.database) !== null) {
       return false;
     }
-    this.#parts.atomic.attempt(context, () => {
+    this.#parts.atomic.runStep(context, () => {
       keyspace.makeRoom();
       try {
         command.run(context);

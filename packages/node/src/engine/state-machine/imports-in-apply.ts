@@ -9,7 +9,7 @@ import { extractKeys } from "../commands/registry/key-extraction.ts";
 import { Argv } from "../resp/argv.ts";
 import { SilentReply } from "../resp/reply.ts";
 import type { ApplyContext } from "./apply-context.ts";
-import { RequestStopped, type AtomicRequests } from "./atomic-requests.ts";
+import { RequestStopped, UNDONE, type AtomicRequests } from "./atomic-requests.ts";
 import type { Asker, WriteCheck } from "./write-check.ts";
 import type { WriteClient, WriteLookup } from "./write-client.ts";
 import type { BatchReader } from "./batch.ts";
@@ -159,15 +159,9 @@ function applyAtomically(
   runWrite: RunWrite,
 ): string | null {
   const { atomic, reader } = parts;
-  atomic.begin(context);
   context.budget!.beginTransaction(reader.recordEnd - reader.recordStart);
-  try {
-    applyAll(parts, context, runWrite);
-  } catch (error) {
-    return atomic.stop(context, error);
-  }
-  atomic.commit();
-  return null;
+  const refusal = atomic.run(context, () => applyAll(parts, context, runWrite));
+  return refusal === null ? null : refusal + UNDONE;
 }
 
 /** @throws RequestStopped if any command has failed */

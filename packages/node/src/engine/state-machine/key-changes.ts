@@ -1,6 +1,6 @@
 /** Distributes key changes and messages during apply. Commands report each change once, in order, and this module notifies all listeners. */
 import { byteString } from "../resp/byte-strings.ts";
-import type { Journal, KeyObserver } from "@ferrite/storage";
+import type { Journal, KeyObserver, Restorable } from "@ferrite/storage";
 import { ENTRIES_RELEASED, KeyEvent } from "../commands/key-event.ts";
 import type { Publication } from "../commands/views/pubsub-view.ts";
 import type { ApplyTimeSlice } from "./apply-listener.ts";
@@ -98,7 +98,7 @@ interface HeldEvent {
 /** The memory of a held event besides its key. */
 export const HELD_EVENT_BYTES = 96;
 
-export class KeyChanges implements KeyObserver {
+export class KeyChanges implements KeyObserver, Restorable {
   /** Supplies the database of the running command. */
   readonly #place: { readonly database: number };
   changeListener: KeyChangeListener | null = null;
@@ -130,28 +130,28 @@ export class KeyChanges implements KeyObserver {
     this.#journal = keyspace.journal;
   }
 
-  /** A request that can be rolled back begins. */
-  begin(): void {
-    this.stamps.begin();
-    this.feed?.begin();
+  capture(): () => void {
+    const journal = this.#journal;
+    this.stamps.hold();
+    if (this.feed !== null) journal.preserve(this.feed);
     this.#readyBefore = this.waiting?.readyCount ?? 0;
     this.#expiredBefore = this.#expiredCount;
     this.#changedBefore = this.changedKeys?.length ?? 0;
+    journal.afterEnd(this.#endRequest);
+    return this.#restore;
   }
 
-  commit(): void {
-    this.stamps.commit();
-    this.#held = null;
-  }
-
-  rollBack(): void {
-    this.stamps.rollBack();
-    this.feed?.rollBack();
+  readonly #restore = (): void => {
+    this.stamps.dropHeld();
     if (this.waiting !== null) this.waiting.readyCount = this.#readyBefore;
-    this.#held = null;
     this.#expiredCount = this.#expiredBefore;
     this.changedKeys?.splice(this.#changedBefore);
-  }
+  };
+
+  readonly #endRequest = (): void => {
+    this.stamps.release();
+    this.#held = null;
+  };
 
   /** Reports a change of the key `buffer[start, end)`. `event` is the name of Redis's keyspace event. */
   changed(buffer: Uint8Array, start: number, end: number, kind: KeyEvent, event: string): void {

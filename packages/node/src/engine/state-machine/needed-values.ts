@@ -2,6 +2,7 @@
  * Finds the cold values of the keys that a request or a log entry names, so that they can be read ahead together. The request
  * waits for any other value when it meets it. Below feature level 12, such a read blocks in apply.
  */
+import { DROP_LOST } from "../commands/drop-lost.ts";
 import { isImportCommand } from "../commands/import.ts";
 import { EntryKind, type Entry } from "@ferrite/raft";
 import { ValueType, type ColdPlace, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
@@ -27,7 +28,9 @@ export const NEEDED_BYTES_MAX: number = 64 * 1024 * 1024;
 const WITHOUT_VALUES: ReadonlySet<string> = new Set(
   (
     "type exists touch strlen watch setnx msetnx persist ttl pttl expiretime pexpiretime expire pexpire " +
-    "expireat pexpireat object|freq object|idletime memory|usage ferricstore.key_info keyinfo"
+    "expireat pexpireat object|freq object|idletime memory|usage ferricstore.key_info keyinfo " +
+    // This one must work although the value cannot be read.
+    DROP_LOST
   ).split(" "),
 );
 
@@ -79,7 +82,8 @@ function coldRef(keyspace: KeyspaceApi, argv: Argv, index: number): EntryRef {
 
 /** Whether the command may read from disk in the selected database. All replicas agree on that. */
 export function mayReadCold(keyspace: KeyspaceApi, command: RunnableCommand, argv: Argv): boolean {
-  if (command.name === "ft.dropindex" || command.unnamedKeysOf !== undefined) return true;
+  const { name, unnamedKeysOf } = command;
+  if (name === "ft.dropindex" || name === DROP_LOST || unnamedKeysOf !== undefined) return true;
   let mayRead = false;
   forEachColdKey(keyspace, command, argv, () => (mayRead = true));
   return mayRead;

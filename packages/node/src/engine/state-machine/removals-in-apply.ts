@@ -24,7 +24,7 @@ export function applyRemovals(machine: ReplicatedState, begun: BegunEntry): void
   const { keyspace, changes, shards, timeMs, reader, listener } = machine;
   const progress = {
     begun,
-    attempt: (step: () => void) => machine.atomic.attempt(machine.context, step),
+    attempt: (step: () => void) => machine.atomic.runStep(machine.context, step),
   };
   const { maxMemoryPolicy: policy } = machine.settings.current;
   const isExpiry = reader.kind === BatchKind.Expiry;

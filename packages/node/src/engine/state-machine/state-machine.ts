@@ -6,6 +6,7 @@
 import { EntryKind, type Configuration, type Entry, type Index } from "@ferrite/raft";
 import { FEATURE_LEVEL_MIN } from "../feature-level.ts";
 import type { Reply } from "../resp/reply.ts";
+import { NOT_IN_MEMORY } from "./atomic-requests.ts";
 import {
   beginEntry,
   failRemainingClients,
@@ -197,7 +198,13 @@ export class StateMachine extends ReplicatedState {
   #runCommands(begun: BegunEntry, entry: Entry, throttle: ApplyTimeSlice | null): boolean {
     const reader = this.reader;
     const { waiting } = this;
-    const { clients, place } = begun;
+    const { clients, place, readingClient } = begun;
+    const { diskWait } = this.listener;
+    if (readingClient !== null) {
+      readingClient.readsResume!(diskWait);
+      if (diskWait!.hasMissed) throw NOT_IN_MEMORY;
+      begun.readingClient = null;
+    }
     if (begun.ran > 0 && begun.reply === null && !this.#serveWaiting(place, throttle)) return false;
     let prefetched = 0;
     while (reader.next()) {
@@ -223,8 +230,12 @@ export class StateMachine extends ReplicatedState {
       if (this.changes.changedKeys !== null) this.#spillChanged(false);
       this.#observer?.commandFinished(begun.ran);
       const joined = waiting.takeJoined();
-      if (joined === null) client?.writeApplied(entry.index);
+      if (joined === null) client?.writeApplied(entry.index, diskWait);
       else client?.writeWaits?.(joined.id);
+      if (client !== undefined && diskWait?.hasMissed === true) {
+        begun.readingClient = client;
+        throw NOT_IN_MEMORY;
+      }
       if (!this.#serveWaiting(place, throttle)) return false;
       if (throttle !== null && throttle.isOver() && begun.ran < reader.count) return false;
     }

@@ -4,9 +4,11 @@
  */
 import { selectedDatabase } from "../commands/arguments/database.ts";
 import { lateDenialText } from "../commands/denial.ts";
+import { AWAITED_VALUES } from "../commands/views/cold-keys.ts";
 import { isPublish } from "../commands/views/pubsub-view.ts";
 import type { Argv } from "../resp/argv.ts";
 import type { ApplyContext } from "./apply-context.ts";
+import { UNDONE, type Ending } from "./atomic-requests.ts";
 import { TransactionReader } from "./transaction-record.ts";
 import type { WriteClient } from "./write-client.ts";
 import { admitRead, transactionRefusal } from "./budget/budget.ts";
@@ -60,34 +62,31 @@ export class TransactionsInApply {
   }
 
   #runAtomically(context: ApplyContext, client: WriteClient | undefined): void {
-    const { atomic, reader } = this.#parts;
-    const { reply } = context;
-    const rehearses = client?.rehearsesTransaction === true;
-    try {
-      if (rehearses) this.#rehearse(context);
-      atomic.begin(context, rehearses);
-      context.budget!.beginTransaction(reader.recordEnd - reader.recordStart);
-      this.#runCommands(context, client);
-    } catch (error) {
-      const reason = atomic.stop(context, error).replace(/^(?:ERR|OOM) /, "");
-      context.reply = reply;
-      return reply.error(`EXECABORT Transaction discarded because of: ${reason}`);
-    }
-    atomic.commit();
+    const refusal =
+      client?.rehearsesTransaction === true
+        ? (this.#rehearse(context) ?? this.#runOnce(context, client, "certain"))
+        : this.#runOnce(context, client, "commit");
+    if (refusal === null) return;
+    const reason = refusal.replace(/^(?:ERR|OOM) /, "");
+    context.reply.error(`EXECABORT Transaction discarded because of: ${reason}${UNDONE}`);
   }
 
-  /** Runs the transaction as the other nodes do, and undoes it. If it throws, the journal is still open. */
-  #rehearse(context: ApplyContext): void {
-    const { atomic, keyspace, reader } = this.#parts;
+  #runOnce(context: ApplyContext, client: WriteClient | undefined, ending: Ending): string | null {
+    const { atomic, reader } = this.#parts;
+    context.budget!.beginTransaction(reader.recordEnd - reader.recordStart);
+    return atomic.run(context, () => this.#runCommands(context, client), ending);
+  }
+
+  /** Runs the transaction as the other nodes do, and undoes it. Returns the error reply if it was stopped. */
+  #rehearse(context: ApplyContext): string | null {
+    const { keyspace, reader } = this.#parts;
     const { reply } = context;
     context.reply = this.#silent;
-    atomic.begin(context);
-    context.budget!.beginTransaction(reader.recordEnd - reader.recordStart);
-    this.#runCommands(context, undefined);
-    atomic.rewind(context);
+    const refusal = this.#runOnce(context, undefined, "discard");
     context.reply = reply;
     this.#transaction.open(reader.buffer, reader.recordStart, reader.recordEnd);
     keyspace.database = this.#transaction.database;
+    return refusal;
   }
 
   #runCommands(context: ApplyContext, client: WriteClient | undefined): void {
@@ -113,7 +112,8 @@ export class TransactionsInApply {
           this.#publish(context, other.name === "spublish", client !== undefined);
         // The reply does not depend on replicated state alone, so only the client's node runs the command.
         client?.runInTransaction?.(argv, nowMs, hasRead ? "next" : "first");
-        this.#parts.atomic.checkRead();
+        // A read that lacks a cold value ends without a reply instead of throwing.
+        if (this.#parts.atomic.diskWait?.hasMissed === true) throw AWAITED_VALUES;
         hasRead ||= client !== undefined && other?.kind === "read";
         continue;
       }

@@ -116,6 +116,7 @@ export class WaitingService implements WaitQueues, AwaitedLines {
   }
 
   set readyCount(count: number) {
+    if (count === this.#ready.size) return;
     const kept = [...this.#ready].slice(0, count);
     this.#ready = new NameSet();
     for (const key of kept) this.#ready.add(key);
@@ -212,14 +213,14 @@ export class WaitingService implements WaitQueues, AwaitedLines {
   /** Returns false if the queue is empty, the key has nothing for its head, or the head's node must claim first. */
   #serveFirst(key: string, queue: WaitingQueue, at: ServicePlace): boolean {
     if (queue.first === null) return false;
-    const { keyspace, serving, atomic } = this.#machine;
+    const { keyspace, serving } = this.#machine;
     keyspace.database = databaseOfName(key);
     serving.nowMs = at.timeMs;
     const { waiter } = queue.first;
     const command = this.#commandOf(waiter);
     const waits = command.waits!;
     const index = this.clients.requests.indexOf(waiter, key);
-    const stock = atomic.attemptRead(() => waits.stock(serving, index, 1));
+    const stock = this.#stock(waits, index, 1);
     if (stock === 0) return false;
     const isServed = notePresence(waiter, at) || stock === Infinity;
     if (isServed) this.#answer(waiter, { command, index }, at);
@@ -240,8 +241,7 @@ export class WaitingService implements WaitQueues, AwaitedLines {
     const { walk } = queue;
     let place = walk.last === null ? queue.first : walk.last.next;
     if (place === null) return;
-    const { atomic, serving } = this.#machine;
-    const stock = atomic.attemptRead(() => waits.stock(serving, index, Infinity));
+    const stock = this.#stock(waits, index, Infinity);
     for (; place !== null; place = place.next) {
       const { waiter } = place;
       // Assumes that every earlier waiter takes as many elements as this one.
@@ -256,6 +256,14 @@ export class WaitingService implements WaitQueues, AwaitedLines {
     }
   }
 
+  /** See `WaitingWrite.stock`. @throws ValueAwaited */
+  #stock(waits: WaitingWrite, index: number, countMax: number): number {
+    const { atomic, serving } = this.#machine;
+    let stock = 0;
+    atomic.runStep(serving, () => (stock = waits.stock(serving, index, countMax)), "discard");
+    return stock;
+  }
+
   #answer(
     waiter: Waiter,
     served: { readonly command: WriteCommand; readonly index: number },
@@ -266,7 +274,7 @@ export class WaitingService implements WaitQueues, AwaitedLines {
     const mayWait = atomic.hasColdData;
     if (!mayWait) this.cancel(waiter);
     serving.reply = this.#machine.listener.waiting?.beginAnswer(waiter) ?? this.#silent;
-    atomic.attempt(serving, () => commands.serve(serving, waiter, served));
+    atomic.runStep(serving, () => commands.serve(serving, waiter, served));
     if (mayWait) this.cancel(waiter);
     this.#machine.listener.waiting?.endAnswer(waiter, at.index);
   }

@@ -5,6 +5,7 @@ import type {
   RunnableCommand,
   WriteCommand,
 } from "../commands/command.ts";
+import type { DiskWait } from "../commands/views/cold-keys.ts";
 import type { ScriptOutlet } from "../commands/views/scripts-view.ts";
 import type { Argv } from "../resp/argv.ts";
 import type { Reply } from "../resp/reply.ts";
@@ -19,8 +20,13 @@ export interface WriteClient {
   writeResumes?(): Reply;
   /** The command of `argv`, which is the oldest unfinished write or a part of it, has just run. */
   writeRan?(command: WriteCommand, argv: Argv): void;
-  /** The oldest unfinished write has run at log position `index`, and its reply is written. */
-  writeApplied(index: number): void;
+  /**
+   * The oldest unfinished write has run at log position `index`, and its reply is written. The reads behind it run now. If one lacks a cold
+   * value, it interrupts an attempt of `wait`, and nothing is applied until `readsResume`.
+   */
+  writeApplied(index: number, wait?: DiskWait): void;
+  /** The values of those reads are loaded. Without `wait`, apply cannot pause for them again. */
+  readsResume?(wait?: DiskWait): void;
   /** A blocking write such as BLPOP has found no data, and its client has joined the wait queues. */
   writeWaits?(waiterId: number): void;
   /** The oldest unfinished write is denied, because the ACL rules have changed since it was accepted. Its error reply follows. */

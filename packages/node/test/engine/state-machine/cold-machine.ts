@@ -93,6 +93,8 @@ export class ColdMachine {
     read: (place) => this.#read(place),
     expect: (place) => this.#values.expect?.(place) === true,
     prefetch: (places) => this.#values.prefetch?.(places),
+    readOnward: () => this.#values.readOnward?.(),
+    worked: (workNs) => this.#values.worked?.(workNs),
   };
   #needed: NeededValues | null = null;
   /** Segments with this ID or a higher one were created by the running entry, so a node still has them in memory. */

@@ -176,9 +176,15 @@ describe("a large collection on disk", () => {
         keyspace.lists.take(findText(keyspace, "list", 0), side, 1, { bulkRange: () => undefined });
       expect(pop).toThrow("not in memory");
       keyspace.journal.rollBack();
-      expect(keyspace.cold.pages.placesAfter(missed, Infinity)).toEqual(later);
-      expect(keyspace.cold.pages.placesAfter(missed, later[0].lengthBytes)).toEqual([later[0]]);
-      expect(keyspace.cold.pages.placesAfter(later[0], Infinity)).toEqual([]);
+      expect(keyspace.cold.pages.placesAfter(missed, Infinity)).toEqual({
+        places: later,
+        next: null,
+      });
+      expect(keyspace.cold.pages.placesAfter(missed, later[0].lengthBytes)).toEqual({
+        places: [later[0]],
+        next: later[1],
+      });
+      expect(keyspace.cold.pages.placesAfter(later[0], Infinity).places).toEqual([]);
       expect(keyspace.stateHash()).toBe(hash);
     },
   );

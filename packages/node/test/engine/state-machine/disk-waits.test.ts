@@ -3,8 +3,8 @@
  * cached in memory.
  */
 import type { ColdPlace, KeyspaceApi } from "@ferrite/storage";
-import { describe, expect, it } from "vitest";
-import { WAITS_MAX } from "../../../src/cluster/replica/tiering/cold-wait.ts";
+import { describe, expect, it, vi } from "vitest";
+import { REPEATED_RUNS_MAX, WAITS_MAX } from "../../../src/cluster/replica/tiering/cold-wait.ts";
 import { PageReadAhead, WALKS_MAX } from "../../../src/cluster/replica/tiering/page-read-ahead.ts";
 import { LOADED_COLLECTION_BYTES_MAX } from "../../../src/cluster/replica/tiering/tiering.ts";
 import { PREFETCHES_MAX } from "../../../src/cluster/replica/tiering/value-loader.ts";
@@ -236,6 +236,34 @@ describe("reading values ahead from disk", () => {
     expect(twins.counts[1]).toBe(0);
   });
 
+  it.each([
+    ["LRANGE", "for i = 0, n - 1, 500 do redis.call('LRANGE', 'list', i, i + 499) end"],
+    ["short ranges", "for i = 0, n - 1, 20 do redis.call('LRANGE', 'list', i, i + 19) end"],
+    ["LINDEX from the end", "for i = 1, n, 3 do redis.call('LINDEX', 'list', -i) end"],
+    ["LPOP", "for i = 1, n, 100 do redis.call('LPOP', 'list', 100) end"],
+  ])(
+    "keeps the page reads of a script that walks a list with %s within a constant factor of one run",
+    (_name, loop) => {
+      for (const count of [4000, 40_000]) {
+        const twins = new Twins([LONG_LIST, LONG_LIST], ["list"]);
+        const reads = [twins.waiting, twins.cached].map(({ machine }) =>
+          vi.spyOn(machine.keyspace.cold.segments, "readAt"),
+        );
+        expect(twins.apply(script(`local n = ${count} ${loop} return 1`))).toBe(":1\r\n");
+        expect(twins.counts[1]).toBe(0);
+        const [waiting, cached] = reads.map(({ mock }) => mock.calls.length);
+        expect(waiting).toBeLessThan(2.5 * cached);
+      }
+    },
+  );
+
+  it("reads ahead in a list whose elements are much longer than a page", () => {
+    const fill = "for i = 1, 100 do redis.call('RPUSH', 'list', i .. string.rep('v', 100000)) end";
+    const twins = new Twins([script(fill)], ["list"]);
+    expect(twins.apply("LREM list 0 absent")).toBe(":0\r\n");
+    expect(twins.counts[0]).toBeLessThan(10);
+  });
+
   it("stays ahead of a consumer that pops a long list over many requests", () => {
     const twins = new Twins([LONG_LIST], ["list"], true);
     for (let count = 0; count < 200; count++) twins.waiting.apply(["LPOP list 100"]);
@@ -259,8 +287,10 @@ describe("reading values ahead from disk", () => {
   it("stops following a sequential traversal after WALKS_MAX unrelated pages were requested", () => {
     const place = (offsetBytes: number) =>
       ({ segmentId: 1, offsetBytes, lengthBytes: 16_000 }) as ColdPlace;
-    const placesAfter = ({ offsetBytes }: ColdPlace): ColdPlace[] =>
-      [1, 2, 3].map((step) => place(offsetBytes + step));
+    const placesAfter = ({ offsetBytes }: ColdPlace, bytesMax: number) =>
+      bytesMax === 0
+        ? { places: [], next: place(offsetBytes + 1) }
+        : { places: [1, 2].map((step) => place(offsetBytes + step)), next: null };
     const keyspace = { cold: { pages: { placesAfter } } } as unknown as KeyspaceApi;
     const aheadAfter = (others: number): number => {
       const readAhead = new PageReadAhead();
@@ -305,17 +335,47 @@ describe("reading values ahead from disk", () => {
 });
 
 describe("a request stops pausing and reads its remaining values synchronously", () => {
-  it("after it has waited for the disk WAITS_MAX times", () => {
-    const keys = names(WAITS_MAX + 10, (at) => `k${at}x`);
+  /** A script follows keys that name each other, so that no read-ahead can help. */
+  function followChain(count: number, prefix = ""): Twins {
+    const keys = names(count, (at) => `k${at}x`);
     const twins = new Twins(
       keys.map((key, at) => `SET ${key} k${at + 2}x,${LONG}`),
       keys,
     );
-    const text = `local key, n = 'k1x', 0
+    const text = `${prefix} local key, n = 'k1x', 0
       repeat local value = redis.call('GET', key) n = n + 1 local last = key
         key = value and value:match('[^,]*') assert(key ~= last) until not key return n`;
-    expect(twins.apply(script(text))).toBe(`:${WAITS_MAX + 11}\r\n`);
-    expect(twins.counts).toEqual([WAITS_MAX, 10]);
+    expect(twins.apply(script(text))).toBe(`:${count + 1}\r\n`);
+    return twins;
+  }
+
+  it("once repeating a script costs more than its waits do", () => {
+    expect(followChain(20).counts).toEqual([20, 0]);
+    const [pauses, blockingReads] = followChain(1000).counts;
+    expect(pauses + blockingReads).toBe(1000);
+    expect(pauses).toBeLessThan(WAITS_MAX);
+  });
+
+  it("once it has repeated a slow script REPEATED_RUNS_MAX times", () => {
+    const [pauses] = followChain(100, "for i = 1, 1e6 do end redis.call('PING')").counts;
+    expect(pauses).toBe(REPEATED_RUNS_MAX + 1);
+  });
+
+  it("after it has waited for the disk WAITS_MAX times", () => {
+    const { waiting } = new Twins([`SET cold ${LONG}`], ["cold"]);
+    const { store, tier, tiering } = waiting.cold;
+    store.finish();
+    const { keyspace } = waiting.machine;
+    const place = keyspace.cold.placeOf(keyspace.find(Buffer.from("cold"), 0, 4, 0))!;
+    const wait = tiering.newWait();
+    wait.waits = WAITS_MAX - 1;
+    wait.begin();
+    expect(() => tier.read(place)).toThrow("not in memory");
+    wait.waits++;
+    wait.end();
+    wait.begin();
+    expect(String(tier.read(place))).toBe(LONG);
+    expect(tier.blockingReads).toBe(1);
   });
 
   it("once it holds 64 MiB of loaded values in memory, which may be far more than the cache's size", () => {

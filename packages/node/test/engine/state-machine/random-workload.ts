@@ -16,9 +16,9 @@ const DEADLINES_MS = [START_MS + 3000, START_MS + 60_000];
 const TRIES_MAX = 10;
 const LONG_TEXTS = [70, 300, 17_000].map((length) => "w".repeat(length));
 
-/** Script and import commands are left out, because they cannot be called from a script. */
+/** Script commands and `FERRITE.*` are left out, because they cannot be called from a script. */
 export const WRITES: readonly RunnableCommand[] = TABLE.commands
-  .filter(({ name }) => name !== "ferrite.import")
+  .filter(({ name }) => !name.startsWith("ferrite."))
   .flatMap((spec) => (spec.kind === "container" ? [...spec.subcommands] : [spec]))
   .filter(({ kind, group }) => kind === "write" && group !== "scripting");
 const BY_NAME = new Map(WRITES.map((command) => [command.name, command]));

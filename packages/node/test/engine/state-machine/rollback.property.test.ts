@@ -198,7 +198,7 @@ const DEFECTS: readonly (readonly [string, family: string, RegExp, () => void])[
     "the change stamps of WATCH are not rolled back",
     "string",
     /the state/,
-    () => vi.spyOn(ChangeStamps.prototype, "rollBack").mockReturnValue(),
+    () => vi.spyOn(ChangeStamps.prototype, "hold").mockReturnValue(),
   ],
   [
     "index definitions are not restored",

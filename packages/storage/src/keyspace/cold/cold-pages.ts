@@ -49,6 +49,12 @@ export class PageRun implements PageRange {
   isLast = false;
 }
 
+export interface PagesAhead {
+  readonly places: readonly ColdPlace[];
+  /** The first cold leaf after them. It is null at the end of the tree, and if about as many resident leaves follow. */
+  readonly next: ColdPlace | null;
+}
+
 /** The sizes of the merged leaves that may move. */
 export interface MovedSizes {
   readonly bytesMin: number;
@@ -175,26 +181,28 @@ export class ColdPages {
    * The read-ahead hint. If `missed` is the leaf that a tree was about to read, returns the cold leaves among the next
    * `bytesMax` in the direction of that walk. Call it after the rollback, and before any other use of the keyspace.
    */
-  placesAfter(missed: ColdPlace, bytesMax: number): ColdPlace[] {
+  placesAfter(missed: ColdPlace, bytesMax: number): PagesAhead {
     const pages = this.#pages;
     const last = pages.lastColdLeaf && this.placeOf(pages.lastColdLeaf.leafId);
-    if (last?.segmentId !== missed.segmentId || last.offsetBytes !== missed.offsetBytes) return [];
-    return this.placesBeyond(pages.lastColdLeaf!, bytesMax);
+    const isMissed =
+      last?.segmentId === missed.segmentId && last.offsetBytes === missed.offsetBytes;
+    return isMissed ? this.placesBeyond(pages.lastColdLeaf!, bytesMax) : { places: [], next: null };
   }
 
   /** The cold leaves among the `bytesMax` that follow a position. */
-  placesBeyond(position: WalkPosition, bytesMax: number): ColdPlace[] {
+  placesBeyond(position: WalkPosition, bytesMax: number): PagesAhead {
     const pages = this.#pages;
     const places: ColdPlace[] = [];
+    let next: ColdPlace | null = null;
     let bytes = 0;
     walkOnward(pages, position, (id) => {
       bytes += pages.live.store.entries.valueLength(pages.find(id));
-      if (bytes > bytesMax) return false;
       const place = this.placeOf(id);
-      if (place !== null) places.push(place);
-      return true;
+      if (bytes > bytesMax) next = place;
+      else if (place !== null) places.push(place);
+      return next === null && bytes <= 2 * (bytesMax + MERGED_BYTES_MAX);
     });
-    return places;
+    return { places, next };
   }
 
   /**

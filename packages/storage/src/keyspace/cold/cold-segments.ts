@@ -38,6 +38,10 @@ export interface ColdValues {
   expect?(place: ColdPlace): boolean;
   /** Starts to read values that later requests will probably need. */
   prefetch?(places: readonly ColdPlace[]): void;
+  /** The running request goes on after a read that has thrown. This announces the pages that follow that read. */
+  readOnward?(): void;
+  /** The running request has done this much work before its next command, which a wait would make it repeat. */
+  worked?(workNs: number): void;
 }
 
 /** The segments as a snapshot's header holds them. */
@@ -177,6 +181,16 @@ export class ColdSegments implements StubOwner {
   /** See `ColdValues.prefetch`. */
   prefetch(places: readonly ColdPlace[]): void {
     this.#values.prefetch?.(places);
+  }
+
+  /** See `ColdValues.readOnward`. */
+  readOnward(): void {
+    this.#values.readOnward?.();
+  }
+
+  /** See `ColdValues.worked`. */
+  worked(workNs: number): void {
+    if (this.count > 0) this.#values.worked?.(workNs);
   }
 
   /** Whether a stub from a snapshot lies within a segment. */

@@ -199,6 +199,10 @@ export class ColdTier implements ColdValues {
     return [...ids];
   }
 
+  get reachesAllPeers(): boolean {
+    return this.peers().every((id) => this.#ports.transport.connected(id));
+  }
+
   sealed(segment: ColdSegment, bytes: Buffer): void {
     this.files.add(segment, bytes);
   }
@@ -224,6 +228,14 @@ export class ColdTier implements ColdValues {
 
   prefetch(places: readonly ColdPlace[]): void {
     this.loader.prefetch(places);
+  }
+
+  readOnward(): void {
+    this.waits.current?.readOnward();
+  }
+
+  worked(workNs: number): void {
+    this.waits.current?.worked(workNs);
   }
 
   /**

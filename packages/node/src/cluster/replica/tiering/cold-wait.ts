@@ -5,6 +5,12 @@ import { chargedBytes, keyOf, type PlacesLoad } from "./value-loader.ts";
 
 /** A request that has waited this often blocks for its remaining values, because each attempt repeats all its work. */
 export const WAITS_MAX = 256;
+/**
+ * A script or transaction pays for its repetitions. It may repeat this much work for each wait, which is about what a wait costs anyway, and
+ * `REPEATED_RUNS_MAX` times its longest attempt. Beyond that it blocks, so that its total work stays proportional to that of one run.
+ */
+export const REPEATED_NS_PER_WAIT = 100_000;
+export const REPEATED_RUNS_MAX = 4;
 
 export interface ColdWaitPorts {
   /** Holds the wait of the attempt that is running. */
@@ -24,12 +30,17 @@ export class ColdWait implements DiskWait {
   waits = 0;
   readonly #ports: ColdWaitPorts;
   #outer: ColdWait | null = null;
-  /** The values that the last attempt has found in memory. */
+  /** The values that the last attempt has found in memory before it was interrupted. */
   #used: Map<string, { readonly place: ColdPlace; readonly bytes: Buffer }> | null = null;
   #usedBytes = 0;
-  /** Those that it has lacked or announced. */
+  /** Those that it has lacked or announced, or found afterwards, in the order in which the request needs them. */
   #lacked: Map<string, ColdPlace> | null = null;
   #lackedBytes = 0;
+  #foundLaterBytes = 0;
+  /** The work of the running attempt, of the longest one, and of all earlier ones together. */
+  #workNs = 0;
+  #longestNs = 0;
+  #repeatedNs = 0;
   /** It is loaded even if announced values have filled the limit. */
   #firstMissed: ColdPlace | null = null;
   #lastMissed: ColdPlace | null = null;
@@ -50,7 +61,8 @@ export class ColdWait implements DiskWait {
     this.resume();
     this.hasMissed = false;
     this.#used = this.#lacked = this.#firstMissed = null;
-    this.#usedBytes = this.#lackedBytes = 0;
+    this.#repeatedNs += this.#workNs;
+    this.#usedBytes = this.#lackedBytes = this.#foundLaterBytes = this.#workNs = 0;
     for (const [key, error] of this.#load?.failures ?? [])
       (this.#failures ??= new Map()).set(key, error);
   }
@@ -72,13 +84,26 @@ export class ColdWait implements DiskWait {
     if (missed === null) return;
     this.#lastMissed = null;
     // A request that has come this far probably goes on for a multiple of that.
-    this.#ports.readOnward(missed, 3 * this.#usedBytes, (place) => this.expect(place));
+    const neededBytes = 3 * (this.#usedBytes + this.#foundLaterBytes);
+    this.#ports.readOnward(missed, neededBytes, (place) => this.expect(place));
+  }
+
+  /** See `ColdValues.worked`. */
+  worked(workNs: number): void {
+    this.#workNs = workNs;
+    this.#longestNs = Math.max(this.#longestNs, workNs);
   }
 
   /** The attempt reads a value that is in memory. */
   found(place: ColdPlace, bytes: Buffer): void {
     const key = keyOf(place);
     if (this.#used?.has(key) === true || this.#usedBytes > this.#ports.bytesMax()) return;
+    // The values that the request needs earlier must not be displaced by this one.
+    if (this.hasMissed) {
+      if (this.#lacked?.has(key) === true) return;
+      this.#foundLaterBytes += chargedBytes(place);
+      return void this.expect(place);
+    }
     (this.#used ??= new Map()).set(key, { place, bytes });
     this.#usedBytes += chargedBytes(place);
   }
@@ -164,7 +189,7 @@ export class ColdWait implements DiskWait {
     for (const { bytes } of this.#used?.values() ?? []) this.#ports.used(bytes);
     this.#used = this.#lacked = this.#loaded = this.#load = this.#failures = null;
     this.hasMissed = false;
-    this.waits = 0;
+    this.waits = this.#workNs = this.#longestNs = this.#repeatedNs = 0;
     return load;
   }
 
@@ -172,7 +197,14 @@ export class ColdWait implements DiskWait {
     this.finish()?.release();
   }
 
+  forget(): void {
+    this.#used = null;
+    this.release();
+  }
+
   #mayWaitFor(place: ColdPlace): boolean {
+    const paidNs = this.waits * REPEATED_NS_PER_WAIT + REPEATED_RUNS_MAX * this.#longestNs;
+    if (this.#repeatedNs > paidNs) return false;
     const fits = this.#usedBytes + chargedBytes(place) <= this.#ports.bytesMax();
     return this.waits < WAITS_MAX && (fits || this.#usedBytes === 0);
   }

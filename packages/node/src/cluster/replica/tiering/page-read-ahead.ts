@@ -5,12 +5,10 @@
 import type { ColdPlace, KeyspaceApi } from "@ferrite/storage";
 import { keyOf } from "./value-loader.ts";
 
-/** The walks that are followed at a time. */
-export const WALKS_MAX = 256;
+/** The walks that are followed at a time. One script may begin one at each of the pages that it can pin. */
+export const WALKS_MAX = 4096;
 const FIRST_BYTES = 64 * 1024;
 const GROWTH = 4;
-/** The page that is noted lies within this distance beyond those that are read. */
-const NOTED_BYTES = 32 * 1024;
 
 export class PageReadAhead {
   /** How far a miss of each noted page reads ahead. */
@@ -21,14 +19,19 @@ export class PageReadAhead {
     const noted = this.#noted;
     const aheadBytes = Math.min(noted.get(keyOf(missed)) ?? 0, bytesMax);
     noted.delete(keyOf(missed));
-    const places = keyspace.cold.pages.placesAfter(missed, aheadBytes + NOTED_BYTES);
-    let bytes = 0;
-    const beyond = places.findIndex((place) => (bytes += place.lengthBytes) > aheadBytes);
-    // The hint may end early, before a long page or among resident ones.
-    const count = beyond < 0 ? places.length - 1 : beyond;
-    if (count < 0) return places;
+    const { places, next } = keyspace.cold.pages.placesAfter(missed, aheadBytes);
+    if (next !== null) this.#note(next, Math.max(aheadBytes * GROWTH, FIRST_BYTES));
+    return places;
+  }
+
+  /** The pages from `place` on are only cached. If the request misses them anyway, its walk must not start over. */
+  continuesAt(place: ColdPlace, aheadBytes: number): void {
+    this.#note(place, aheadBytes * GROWTH);
+  }
+
+  #note(place: ColdPlace, aheadBytes: number): void {
+    const noted = this.#noted;
     if (noted.size >= WALKS_MAX) noted.delete(noted.keys().next().value!);
-    noted.set(keyOf(places[count]), Math.max(aheadBytes * GROWTH, FIRST_BYTES));
-    return places.slice(0, count);
+    noted.set(keyOf(place), aheadBytes);
   }
 }

@@ -1,6 +1,6 @@
 /** Connects a node's cold tier to its replica: loads for clients, compaction, and the snapshots that free segments. */
 import type { RaftCoreApi } from "@ferrite/raft";
-import type { ColdPlace } from "@ferrite/storage";
+import type { ColdPlace, EntryRef } from "@ferrite/storage";
 import type { TieringFacts } from "./tiering-facts.ts";
 import { NeededValues } from "../../../engine/state-machine/needed-values.ts";
 import type { WriteLookup } from "../../../engine/state-machine/write-client.ts";
@@ -14,6 +14,7 @@ import type { StateMachine } from "../../../engine/state-machine/state-machine.t
 import type { MemoryLimits } from "../eviction/memory-limits.ts";
 import { segmentBytes } from "../eviction/memory-shares.ts";
 import { EntryGate } from "./entry-gate.ts";
+import { findLostParts } from "./lost-parts.ts";
 import { UpcomingEntries } from "./upcoming-entries.ts";
 import type { PlacesLoad } from "./value-loader.ts";
 import type { ReplicaContext } from "../context/context.ts";
@@ -126,6 +127,10 @@ export class Tiering implements ColdReads, ColdKeys {
     return this.upcoming.spare(key, this.#ports.leasedReadIndex(), this.#ports.core.term());
   }
 
+  findLost(ref: EntryRef, isWanted: () => boolean): Promise<readonly ColdPlace[] | string> {
+    return findLostParts(this.tier, ref, isWanted);
+  }
+
   #load(places: readonly ColdPlace[], done: () => void, earlier: ColdLoad | null): PlacesLoad {
     const unclaimed = (): void =>
       void this.#unclaimed.set(load, this.#ports.monotonicMs() + PINNED_MS_MAX);
@@ -149,7 +154,7 @@ export class Tiering implements ColdReads, ColdKeys {
       : this.tier.loader.load(places, false, done);
   }
 
-  /** A larger collection has none, because it would take too much memory. Its reader must take it in replica. */
+  /** A larger collection has none, because it would take too much memory. Its reader must take it in parts. */
   #placesOf(key: string): readonly ColdPlace[] {
     const { keyspace } = this.#ports.machine();
     const ref = withDatabase(keyspace, 0, () =>

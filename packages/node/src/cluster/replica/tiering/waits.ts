@@ -40,6 +40,7 @@ export class Waits {
           if ((bytes += place.lengthBytes) <= neededBytes) expect(place);
           else further.push(place);
         }
+        if (further.length > 0) this.#readAhead.continuesAt(further[0], bytes);
         loader.prefetch(further);
       },
     });

@@ -25,6 +25,8 @@ export interface DiskWait {
   load(done: () => void): boolean;
   /** The request has ended. The wait may then serve another one. */
   release(): void;
+  /** Like `release`, but the values do not count as used, because another wait has counted them. */
+  forget(): void;
 }
 
 export interface ColdLoad {

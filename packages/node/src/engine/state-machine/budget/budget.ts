@@ -123,6 +123,7 @@ export class Budget implements BudgetView {
     if (!isShared && cost === basicCost) return this.require(fixedWorkNs(argv), 0);
     if (this.#refusal !== null) throw this.#refusal;
     const estimate = this.#estimate;
+    if (isShared) this.#parts.keyspace.cold.segments.worked(this.workNs);
     estimate.isShared = isShared;
     estimate.compute(cost, argv, nowMs);
     this.#workBeforeNs = this.workNs;

@@ -1,5 +1,5 @@
 /** Produces the replication stream during apply. Its ID and length are replicated state. See DESIGN.md. */
-import type { Keyspace } from "@ferrite/storage";
+import type { Keyspace, Restorable } from "@ferrite/storage";
 import type { WriteCommand, WriteContext } from "../../commands/command.ts";
 import type { EffectsView, EffectWord } from "../../commands/views/feed-view.ts";
 import type { LibrariesView } from "../../commands/views/scripts-view.ts";
@@ -42,7 +42,7 @@ export interface FeedListener {
   interrupted(): void;
 }
 
-export class ChangeFeed implements EffectsView, Effects {
+export class ChangeFeed implements EffectsView, Effects, Restorable {
   readonly id: string;
   readonly hasJson: boolean;
   readonly allowsOmissions: boolean;
@@ -63,7 +63,6 @@ export class ChangeFeed implements EffectsView, Effects {
   #changes: KeyChange[] = [];
   #addsRequest = false;
   #expiredFields: Buffer[] = [];
-  #rollBack: (() => void) | null = null;
 
   /** @throws RangeError if the record is malformed */
   constructor(record: FeedRecord, keyspace: Keyspace, libraries: LibrariesView) {
@@ -153,15 +152,14 @@ export class ChangeFeed implements EffectsView, Effects {
 
   // ---- Requests and entries -----------------------------------------------------------------------------------
 
-  /** A request that can be rolled back begins. */
-  begin(): void {
+  capture(): () => void {
     const mark = this.#commands.mark();
     const restrictions = this.#restrictions.length;
     const requestCommands = this.#requestCommands;
     const heldBytes = this.#heldBytes;
     const database = this.#database;
     const codes = this.#codes;
-    this.#rollBack = () => {
+    return () => {
       this.#commands.truncate(mark);
       this.#restrictions.length = restrictions;
       this.#requestCommands = requestCommands;
@@ -170,10 +168,6 @@ export class ChangeFeed implements EffectsView, Effects {
       this.#codes = codes;
       this.#forgetCommand();
     };
-  }
-
-  rollBack(): void {
-    this.#rollBack!();
   }
 
   /** Makes the effects of a request atomic for replicas. */

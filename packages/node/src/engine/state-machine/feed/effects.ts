@@ -314,6 +314,8 @@ const RULES: ReadonlyMap<string, Rule> = rulesByName([
   ["xgroup|create xgroup|setid", addGroupPosition],
   ["spop xreadgroup xclaim xautoclaim xgroup|createconsumer", addedByCommand],
   ["fetch_or_compute_error", addedByCommand],
+  // The remaining value may be larger than memory.
+  ["ferrite.droplost", (effects) => effects.giveUp()],
   [
     "blpop brpop bzpopmin bzpopmax",
     (effects, _, [{ event, key }]) => effects.add([event.toUpperCase(), key]),

@@ -66,6 +66,7 @@ export class ScriptReadAhead {
       this.#fruitless = isNew ? 0 : this.#fruitless + REPEATED_MISS_COMMANDS;
       if (this.#fruitless > FRUITLESS_COMMANDS_MAX) throw error;
       if (!mayContinue || !this.#lastReplies.has(command)) throw error;
+      cold.segments.readOnward();
       answer.value = this.#lastReplies.get(command);
       answer.errorText = null;
       return;

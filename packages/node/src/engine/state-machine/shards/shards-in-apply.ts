@@ -134,7 +134,7 @@ function run(machine: ReplicatedState, write: ShardWrite, index: number): StepOu
     case "import": {
       // A chunk may change pages that have moved to disk since the earlier chunks.
       let outcome: StepOutcome = 0;
-      machine.atomic.attempt(
+      machine.atomic.runStep(
         machine.silentContext,
         () => (outcome = guarded(machine, () => applyTargetWrite(machine, write, index))),
       );

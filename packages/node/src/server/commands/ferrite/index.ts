@@ -4,6 +4,7 @@ export { ferriteAudit } from "./audit/audit.ts";
 export { ferriteBackup } from "./backup.ts";
 export { ferriteConsistency } from "./consistency.ts";
 export { ferriteDoctor } from "./doctor.ts";
+export { ferriteDropLost } from "../../../engine/commands/drop-lost.ts";
 export { ferriteGossip } from "./gossip.ts";
 export { ferriteImport } from "../../../engine/commands/import.ts";
 export { ferriteLeader } from "./leader.ts";

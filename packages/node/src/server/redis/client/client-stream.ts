@@ -4,6 +4,7 @@
  *   open --> closing (told to go: replies are sent, nothing more is taken) --> finished (our side closed) --> gone
  *      '---> ended (the client closed its side: what it sent is still answered) --^
  */
+import type { DiskWait } from "../../../engine/commands/views/cold-keys.ts";
 import type { LateAnswer } from "../../commands/edge-command.ts";
 import {
   needsConfirmation,
@@ -152,7 +153,7 @@ export abstract class ClientStream extends ClientState implements Guest, Notifie
   /** Called when the socket has closed. */
   protected abstract onGone(): void;
   /** Called after the reply to each write. Runs the requests that waited for it. */
-  abstract writeAnswered(): void;
+  abstract writeAnswered(applyWait?: DiskWait): void;
 
   /** See EdgeContext.defer. */
   abstract deferCommand(

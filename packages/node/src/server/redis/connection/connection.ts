@@ -8,6 +8,7 @@
 import type { ImplicitDefault } from "../../../security/authorization/client-access.ts";
 import type { LateAnswer } from "../../commands/edge-command.ts";
 import type { Unblock } from "../../../security/client/client-view.ts";
+import type { DiskWait } from "../../../engine/commands/views/cold-keys.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
 import { NEED_MORE, PROTOCOL_ERROR } from "../../../engine/resp/decoder.ts";
 import type { ByteStream } from "../sockets/byte-stream.ts";
@@ -383,10 +384,10 @@ export class Connection extends ClientStream implements TurnTaker {
 
   // ---- replies to writes ----------------------------------------------------------------------------------------
 
-  writeAnswered(): void {
+  writeAnswered(applyWait?: DiskWait): void {
     if (this.isGone) return;
     this.flushWhenLarge();
-    this.#pipeline.runDeferred();
+    this.#pipeline.runDeferred(applyWait);
     if (this.#stall === Stall.Drain && this.#pipeline.isDrainedTo(this.#resumeAt)) {
       if (this.#protocolErrorText === null) this.#resumeDecoding();
       else this.#answerProtocolError(this.#protocolErrorText);

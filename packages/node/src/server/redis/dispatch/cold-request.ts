@@ -3,21 +3,20 @@
  * itself the attempt. Any other request is rehearsed first. For a write, that only reads the keys that it names: it is
  * then refused if a value is lost, instead of becoming a log entry that no node can apply.
  */
-import { ValueType, type ColdPlace } from "@ferrite/storage";
-import { withDatabase, selectedDatabase } from "../../../engine/commands/arguments/database.ts";
+import { ValueType, type ColdPlace, type EntryRef } from "@ferrite/storage";
+import { withDatabase } from "../../../engine/commands/arguments/database.ts";
 import { AWAITED_VALUES, type DiskWait } from "../../../engine/commands/views/cold-keys.ts";
-import type { ColdReads, Reader } from "../../../cluster/replica/write-path.ts";
-import type { ReadCommand, RunnableCommand } from "../../../engine/commands/command.ts";
+import type { ColdReads } from "../../../cluster/replica/write-path.ts";
+import type { RunnableCommand } from "../../../engine/commands/command.ts";
+import { placeWord } from "../../../engine/commands/drop-lost.ts";
 import { COLD_UNREADABLE } from "../../../engine/commands/error-texts.ts";
 import { onlyKeyIndex } from "../../../engine/commands/registry/key-extraction.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
-import { RespReply } from "../../../engine/resp/encoder.ts";
+import { encodeRequest } from "../../../engine/resp/multibulk.ts";
 import { readCommand } from "../../../engine/state-machine/command-record.ts";
 import { isColdUnreadable } from "../../../engine/state-machine/errors.ts";
-import { announceMembers, mayReadCold } from "../../../engine/state-machine/needed-values.ts";
-import { TransactionReader } from "../../../engine/state-machine/transaction-record.ts";
 import type { ClientStream } from "../client/client-stream.ts";
-import { commandThrew } from "./command-runner.ts";
+import { announceMembersIn, rehearseRead, rehearseTransaction } from "./read-rehearsal.ts";
 import type { Reading } from "./read-confirmation.ts";
 import { DEFERRED, TAKEN } from "./outcomes.ts";
 import type { DispatchParts } from "./transaction-handler.ts";
@@ -35,9 +34,6 @@ const NEVER_AWAITED: ReadonlySet<ValueType> = new Set([
 ]);
 
 const otherArgv = new Argv();
-const queued = new TransactionReader();
-/** Commands skip values for a `SilentReply`. */
-const rehearsalReply = new RespReply();
 
 export class ColdRequests {
   /** The bytes that have arrived end here, in the buffer of the request that is dispatched. */
@@ -52,6 +48,9 @@ export class ColdRequests {
   /** The request is about to run as a read. */
   #mayRun = false;
   #replyMode: ClientStream["replyMode"] = "on";
+  /** What a held FERRITE.DROPLOST has found. */
+  #lost: readonly ColdPlace[] | string | null = null;
+  #isClosed = false;
 
   constructor(parts: DispatchParts, cold: ColdReads) {
     this.#parts = parts;
@@ -61,6 +60,7 @@ export class ColdRequests {
 
   /** The client is gone, or no value is on disk any more. Its pinned values must not keep other clients waiting. */
   close(): void {
+    this.#isClosed = true;
     this.#wait.release();
   }
 
@@ -99,7 +99,7 @@ export class ColdRequests {
         const command = client.lastCommand as RunnableCommand;
         this.#wait.resume();
         for (const place of this.#named(command, argv)) this.#segments.expect(place);
-        this.#announceMembers(command, argv, client.database);
+        announceMembersIn(client, command, argv, client.database);
         this.#readAhead(argv.buffer, end);
         this.#wait.end();
         const resume = client.holdRequest();
@@ -111,8 +111,31 @@ export class ColdRequests {
     if (outcome !== TAKEN) return outcome;
     this.isResuming = false;
     this.#reported = 0;
+    this.#lost = null;
     this.#cold.releaseAfterWrites(this.#wait);
     return outcome;
+  }
+
+  /** Holds FERRITE.DROPLOST until the lost parts are known, and submits it with them. Returns null for a missing key, or an error reply. */
+  takeDropLost(command: RunnableCommand, argv: Argv): string | number | null {
+    const { client, pipeline } = this.#parts;
+    if (!pipeline.isEmpty) return 0;
+    const outcome = this.#lost;
+    if (typeof outcome === "string") return outcome;
+    if (outcome !== null) {
+      const words = [argv.bytes(0), argv.bytes(1), ...outcome.map(placeWord)];
+      return pipeline.submitMarked(command, encodeRequest(words));
+    }
+    const { keyspace } = client.host.replica;
+    const find = (): EntryRef => keyspace.find(argv.buffer, argv.starts[1], argv.ends[1], 0);
+    const ref = withDatabase(keyspace, client.database, find);
+    if (ref === 0) return null;
+    void this.#cold
+      .findLost(ref, () => !this.#isClosed)
+      .then((lost) => (this.#lost = lost))
+      .finally(client.holdRequest());
+    this.isResuming = true;
+    return DEFERRED;
   }
 
   /** Whether a lease read may run although apply is behind, which it often is while it waits for the disk. */
@@ -143,9 +166,12 @@ export class ColdRequests {
     const wait = this.#wait;
     wait.begin();
     try {
-      if (command.kind === "read") this.#rehearseRead(command, argv, client.database);
+      if (command.kind === "read") rehearseRead(client, wait, command, argv);
       else for (const place of this.#named(command, argv)) this.#touch(place);
-      if (transaction.isOpen && transaction.hasReads) this.#rehearseQueued();
+      if (transaction.isOpen && transaction.hasReads) {
+        const length = transaction.write(0, client.database);
+        rehearseTransaction(client, wait, transaction.bytes.subarray(0, length));
+      }
       if (wait.hasMissed) this.#readAhead(argv.buffer, end);
     } catch (error) {
       if (isColdUnreadable(error)) return COLD_UNREADABLE;
@@ -163,11 +189,6 @@ export class ColdRequests {
     if (isLoaded) resume();
     this.isResuming = true;
     return DEFERRED;
-  }
-
-  #announceMembers(command: RunnableCommand, argv: Argv, database: number): void {
-    const { keyspace } = this.#parts.client.host.replica;
-    withDatabase(keyspace, database, () => announceMembers(keyspace, command, argv));
   }
 
   #touch(place: ColdPlace): void {
@@ -189,52 +210,6 @@ export class ColdRequests {
     return needed.places;
   }
 
-  #rehearseQueued(): void {
-    const { client, transaction } = this.#parts;
-    let { database } = client;
-    const length = transaction.write(0, database);
-    queued.open(transaction.bytes, 0, length);
-    for (let position: Reader["queuedRead"] = "first"; queued.nextCommand(otherArgv);) {
-      const command = client.table.lookup(otherArgv) ?? client.host.table.own.lookup(otherArgv);
-      if (command?.name === "select") database = selectedDatabase(otherArgv) ?? database;
-      if (command?.kind === "read" && this.#rehearseRead(command, otherArgv, database, position))
-        position = "next";
-    }
-  }
-
-  /** Returns whether the read may need the disk, and has therefore run. */
-  #rehearseRead(
-    command: ReadCommand,
-    argv: Argv,
-    database: number,
-    queuedRead?: Reader["queuedRead"],
-  ): boolean {
-    const { client } = this.#parts;
-    const { writePath, lookups, replica } = client.host;
-    const { keyspace } = replica;
-    const mayRead = withDatabase(keyspace, database, () => mayReadCold(keyspace, command, argv));
-    if (!mayRead && !(command.searches === true && command.group === "search")) return false;
-    const { hits, misses } = lookups;
-    const reader: Reader = {
-      noTouch: true,
-      database,
-      queuedRead,
-      searchableKeys: (...question) => client.searchableKeys(...question),
-      searchablePrefixes: (...question) => client.searchablePrefixes(...question),
-    };
-    try {
-      writePath.runRead(command, argv, rehearsalReply, reader);
-    } catch (error) {
-      commandThrew(client, command, error);
-    }
-    this.#wait.readOnward();
-    if (this.#wait.hasMissed) this.#announceMembers(command, argv, database);
-    rehearsalReply.discard();
-    lookups.hits = hits;
-    lookups.misses = misses;
-    return true;
-  }
-
   /** These requests are not authorized yet, which is harmless because nothing of them reaches the client, and only fast ones run. */
   #readAhead(buffer: Buffer, from: number): void {
     const { table, database } = this.#parts.client;
@@ -249,7 +224,7 @@ export class ColdRequests {
       // Only the command itself finds the page that it needs.
       const isFastRead = command.kind === "read" && command.flags.includes("fast");
       if (needed.places.length === count && isFastRead)
-        this.#rehearseRead(command, otherArgv, database);
+        rehearseRead(this.#parts.client, this.#wait, command, otherArgv);
     }
     let bytes = 0;
     for (const place of needed.places)

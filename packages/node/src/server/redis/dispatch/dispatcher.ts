@@ -8,6 +8,8 @@
  *                                           -> read, PING, ECHO, TIME -----> Pipeline.putAside
  *                                           -> AUTH, WAIT, CLIENT ... -----> stays, until all before it is answered
  */
+import { DROP_LOST } from "../../../engine/commands/drop-lost.ts";
+import { SYNTAX_ERROR } from "../../../engine/commands/error-texts.ts";
 import { isImportCommand, renamedImportRefusal } from "../../../engine/commands/import.ts";
 import type {
   CommandSpec,
@@ -183,6 +185,7 @@ export class Dispatcher {
         let outcome =
           command.asRead !== undefined ? takeScript(this.#parts, command, argv, sizeBytes) : null;
         if (isImportCommand(command)) outcome = renamedImportRefusal(client.table, argv);
+        else if (command.name === DROP_LOST) outcome = this.#dropLost(command, argv);
         if (typeof outcome === "string") return this.#reject(command, argv, outcome);
         if (outcome !== null) return outcome;
         if (command.grows !== undefined) this.#pipeline.expectGrowth(command, argv);
@@ -345,6 +348,12 @@ export class Dispatcher {
       return this.#pipeline.submitMarked(command, record);
     }
     return this.#pipeline.submit(command, buffer, start, end);
+  }
+
+  #dropLost(command: WriteCommand, argv: Argv): string | number | null {
+    // Only this node may name the parts to remove.
+    if (argv.count > 2) return SYNTAX_ERROR;
+    return this.#coldRequests?.takeDropLost(command, argv) ?? null;
   }
 
   /** Consecutive reads share one clock reading, which costs a fifteenth of a pipelined GET. */

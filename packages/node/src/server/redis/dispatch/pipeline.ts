@@ -11,6 +11,7 @@ import type {
   WriteCommand,
   LookupCounters,
 } from "../../../engine/commands/command.ts";
+import type { DiskWait } from "../../../engine/commands/views/cold-keys.ts";
 import { inDatabase } from "../../../engine/state-machine/command-record.ts";
 import type { WriteClient, QueuedRead } from "../../../engine/state-machine/write-client.ts";
 import { Argv } from "../../../engine/resp/argv.ts";
@@ -27,6 +28,7 @@ import {
   runTransaction,
   type ConnectionContext,
 } from "./command-runner.ts";
+import { pinDeferred } from "./read-rehearsal.ts";
 import { refusalFor } from "./refusals.ts";
 import {
   Deferred,
@@ -73,6 +75,8 @@ export class Pipeline implements WriteClient {
   #hasLastWriteFailed = false;
   /** Only in a sharded cluster. */
   #paused: PausedRequests | null = null;
+  /** Apply has paused for the oldest deferred request. */
+  #awaitsValues = false;
 
   constructor(client: ClientStream, context: ConnectionContext) {
     this.#client = client;
@@ -364,7 +368,7 @@ export class Pipeline implements WriteClient {
   }
 
   /** Called after the oldest write has run and written its reply. */
-  writeApplied(index: number): void {
+  writeApplied(index: number, wait?: DiskWait): void {
     this.#client.host.writer = null;
     this.#client.lastWriteIndex = index;
     this.#hasLastWriteFailed = false;
@@ -378,11 +382,17 @@ export class Pipeline implements WriteClient {
     if (command.name === "exec") this.#client.host.watch.showExec(this.#client, spelling);
     if (this.#client.errorCount !== this.#errorsBefore) countFailure(this.#client, command);
     this.#paused?.endReply();
-    this.#client.writeAnswered();
+    this.#client.writeAnswered(wait);
+  }
+
+  readsResume(wait?: DiskWait): void {
+    this.#client.writeAnswered(wait);
   }
 
   /** Called when the oldest write did not run or its outcome is unknown. */
   writeFailed(errorText: string): void {
+    // The replies to the reads before this write come first, so those cannot wait any longer.
+    if (this.#awaitsValues) this.runDeferred();
     this.#hasLastWriteFailed = true;
     const spelling = this.#writes.oldestSpelling;
     const command = this.#writes.end();
@@ -396,11 +406,15 @@ export class Pipeline implements WriteClient {
     this.#client.writeAnswered();
   }
 
-  /** Runs the deferred commands whose preceding writes have completed. */
-  runDeferred(): void {
+  /** Runs the deferred commands whose preceding writes have completed. With `applyWait`, apply can pause for their cold values. */
+  runDeferred(applyWait?: DiskWait): void {
     const deferred = this.#deferred;
+    const hasCold = deferred.length > 0 && this.#client.host.writePath.coldReads() !== null;
+    const wait = hasCold ? applyWait : undefined;
     // If the client disconnects meanwhile, `clear` empties the queue and the loop ends.
     while (deferred.length > 0 && deferred.headAfterWrite <= this.#writes.answered) {
+      this.#awaitsValues = wait !== undefined && !pinDeferred(this.#client, wait, deferred);
+      if (this.#awaitsValues) return;
       const start = deferred.headStart;
       const end = deferred.headEnd;
       const bytes = deferred.bytes;
@@ -415,6 +429,7 @@ export class Pipeline implements WriteClient {
         this.#runPutAsideTransaction(bytes, start, end, spelling);
       } else this.#answerPutAside(kind, bytes.toString("latin1", start, end));
       this.#client.readsAtMs = undefined;
+      wait?.forget();
     }
     this.#paused?.advance();
   }
