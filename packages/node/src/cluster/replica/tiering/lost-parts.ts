@@ -2,8 +2,8 @@
 import type { ColdPlace, EntryRef } from "@ferrite/storage";
 import { SegmentUnavailable, type ColdTier } from "./cold-tier.ts";
 
-/** The pages that are in memory at a time, which is about 4 MB. */
-const VERIFIED_AT_ONCE = 256;
+/** The pages that are in memory at a time. A long element has a page of its own, so the last one may exceed this. */
+const VERIFIED_BYTES_MAX = 4 * 1024 * 1024;
 
 const UNCERTAIN =
   "ERR a member could not be asked, and may have an intact copy. Start it or remove it, and try again";
@@ -17,9 +17,12 @@ export async function findLostParts(
   const places: ColdPlace[] = [];
   tier.keyspace().cold.forEachPlace(ref, (place) => places.push(place));
   const lost: ColdPlace[] = [];
-  for (let at = 0; at < places.length && isWanted(); at += VERIFIED_AT_ONCE) {
+  for (let at = 0; at < places.length && isWanted();) {
+    const first = at;
+    for (let bytes = 0; at < places.length && bytes < VERIFIED_BYTES_MAX; at++)
+      bytes += places[at].lengthBytes;
     const { promise, resolve } = Promise.withResolvers<void>();
-    const load = tier.loader.load(places.slice(at, at + VERIFIED_AT_ONCE), false, resolve);
+    const load = tier.loader.load(places.slice(first, at), false, resolve);
     if (!load.isDone) await promise;
     load.release();
     for (const error of load.failures?.values() ?? []) {
