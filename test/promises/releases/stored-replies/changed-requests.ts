@@ -34,6 +34,7 @@ export const CHANGED_REQUESTS: readonly string[][] = requestsOf([
   "ZRANK @scores a NONSENSE",
   // Changed in 0.5.0.
   "DUMP @bloom",
+  "PEXPIREAT @number 1800000000050000",
   "TIME",
   "UNLOCK @missing owner",
 ]);

@@ -88,10 +88,11 @@ const skipped: Scenario = {
     stage.until("the new member's replay", () => isPast(stage.nodes[3]));
     const { backups } = leader.replica!.snapshots;
     backups.follow("archive", { hasGone: () => false });
-    const archived = backups.log("archive", place.index - 1);
-    if (archived instanceof Uint8Array && Buffer.from(archived).includes(token)) {
-      stage.violated("archive", "the archived log contains the skipped command");
-    }
+    backups.log("archive", place.index - 1, (archived) => {
+      if (archived instanceof Uint8Array && Buffer.from(archived).includes(token)) {
+        stage.violated("archive", "the archived log contains the skipped command");
+      }
+    });
   },
 };
 

@@ -129,7 +129,7 @@ export interface ReplicaView {
   /** Members, their changes and the feature level of the cluster. */
   readonly membership: Pick<
     ReplicatedMembers,
-    "all" | "change" | "featureLevel" | "alarms" | "goalIndex" | "propose" | "follow"
+    "all" | "founders" | "change" | "featureLevel" | "alarms" | "goalIndex" | "propose" | "follow"
   >;
   /** The cluster-wide settings. */
   readonly settings: Pick<ReplicatedSettings, "current" | "defaultConsistency" | "propose">;
@@ -174,7 +174,15 @@ export interface ReplicaView {
   readonly checks: Pick<StateChecks, "verdict" | "check">;
   readonly backups: Pick<
     Backups,
-    "begin" | "read" | "markStored" | "markArchived" | "end" | "follow" | "log"
+    | "begin"
+    | "holdExisting"
+    | "confirm"
+    | "read"
+    | "markStored"
+    | "markArchived"
+    | "end"
+    | "follow"
+    | "log"
   >;
   readonly source: ReplicaSourceView;
   /** Reports stalls and corruption of the log's disk. */

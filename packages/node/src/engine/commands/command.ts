@@ -321,8 +321,10 @@ export interface WriteContext extends KeyContext {
   readonly changeNumber: number;
   /** Reports that the key at argument `index` was modified or deleted. `event` is the Redis event name, such as "lpush". */
   changed(index: number, kind: KeyEvent, event: string): void;
-  /** Emits a keyspace event for the key at argument `index`, which is unchanged or was just reported with `changed`. */
+  /** Emits a keyspace event for the key at argument `index`, which WATCH and tracking do not count as a change. */
   happened(index: number, kind: KeyEvent, event: string): void;
+  /** Call this before a database is flushed or swapped; null means all databases. */
+  allWillChange(database: number | null, swappedWith?: number): void;
   /** Reports that a database was flushed; null means all databases. */
   allChanged(database: number | null): void;
   /** Reports that two databases were swapped. */

@@ -2,10 +2,10 @@
  * FERRITE.IMPORT, with which `ferrite import` replays the writes of another server exactly once and without expiring
  * their keys. The writes among its subcommands run in state-machine/imports-in-apply.ts.
  */
-import { LEVEL_0_4 } from "../feature-level.ts";
+import { LEVEL_0_4, LEVEL_0_5 } from "../feature-level.ts";
 import { Argv } from "../resp/argv.ts";
 import { parseSmallInteger } from "./arguments/integer.ts";
-import { container, read, stateless, write } from "./builders.ts";
+import { container, keyAt, read, stateless, write } from "./builders.ts";
 import type {
   CommandFacts,
   ContainerCommand,
@@ -36,6 +36,25 @@ const begin: WriteCommand = write("ferrite.import|begin", IMPORT, {
   ...SHARED,
   summary: "Begins an import, during which expired keys are hidden but not removed",
   syntax: "id",
+});
+
+const UNDO = { ...IMPORT, since: "0.5.0", needsLevel: LEVEL_0_5 } as const;
+
+const undo: WriteCommand = write("ferrite.import|undo", UNDO, {
+  cost: basicCost,
+  ...SHARED,
+  summary: "Begins an import that brings back earlier values, and records that in the audit log",
+  categories: ["dangerous"],
+  syntax: "id",
+});
+
+/** `changes` is the number of key changes that the shard had made when the importer saw the key. */
+export const importCondition: WriteCommand = write("ferrite.import|if", UNDO, {
+  cost: basicCost,
+  ...SHARED,
+  summary: "Within `APPLY`, skips the next command if a key may have changed",
+  keySpecs: [keyAt(2, "RO")],
+  syntax: "key shard:integer changes:integer exists:integer",
 });
 
 const apply: WriteCommand = write("ferrite.import|apply", IMPORT, {
@@ -77,7 +96,7 @@ const scanAll: ReadCommand = read("ferrite.import|scan", IMPORT, {
 });
 
 export const ferriteImport: ContainerCommand = container("ferrite.import", IMPORT, {
-  summary: "A container for the commands that `ferrite import` uses",
+  summary: "A container for the commands that `ferrite import` and `ferrite undo` use",
   subcommands: [
     apply,
     begin,
@@ -93,11 +112,17 @@ export const ferriteImport: ContainerCommand = container("ferrite.import", IMPOR
           "    Begin an import, during which expired keys are not removed.",
           "END <id>",
           "    End an import.",
+          "IF <key> <shard> <changes> <exists>",
+          "    Within APPLY, skip the next command if the key may have changed.",
           "SCAN <cursor> [COUNT <count>]",
           "    Iterate over keys, including expired ones.",
+          "UNDO <id>",
+          "    Like BEGIN, for an import that brings back earlier values.",
         ]),
     }),
+    importCondition,
     scanAll,
+    undo,
   ],
 });
 

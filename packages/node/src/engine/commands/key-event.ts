@@ -17,6 +17,8 @@ export const KeyEvent = {
   Missed: 2048,
   /** A key moved to or from another shard. Subscribers are not notified. */
   Transferred: 0,
+  /** A change that Redis does not report, such as an acknowledgement. Only the history and undo see it. */
+  Silent: 16_384,
 } as const;
 export type KeyEvent = (typeof KeyEvent)[keyof typeof KeyEvent];
 

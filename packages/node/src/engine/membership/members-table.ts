@@ -50,6 +50,7 @@ export type AskOutcome =
 const NOBODY: Departures = { removed: [], forgotten: [] };
 
 export class MembersTable {
+  readonly founders: readonly Member[];
   readonly #initial: MembersSnapshot;
   #seats: Map<NodeId, MemberEntry> = new Map();
   #joiners: Map<NodeId, Joiner> = new Map();
@@ -65,6 +66,7 @@ export class MembersTable {
   levelVersion = "";
 
   constructor(founders: readonly Member[]) {
+    this.founders = founders;
     const facts = {
       priority: limits.PRIORITY_DEFAULT,
       featureLevel: FEATURE_LEVEL_MIN,

@@ -165,6 +165,12 @@ export const importsIdempotentIds: Rule = (level) => level >= LEVEL_0_5;
 /** A restored first shard takes the newer shared state of the other shards. Before, they all returned to that of its backup. */
 export const inheritsSharedState: Rule = (level) => level >= LEVEL_0_5;
 
+/** While an import runs, the changes of consumer groups are stamped, for its conditions. Before, they never were. */
+export const hasConditionalImports: Rule = (level) => level >= LEVEL_0_5;
+
+/** An expiry of 16 digits is stored as given. Before, it became the latest possible time. */
+export const keepsLongExpiries: ReplyRule = (level = FEATURE_LEVEL_MAX) => level >= LEVEL_0_5;
+
 // Until release 0.3.0.
 
 /** A script is stopped after the steps of the former setting `lua-step-limit`. */

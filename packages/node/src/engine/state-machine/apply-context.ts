@@ -184,6 +184,10 @@ export class ApplyContext implements WriteContext, Restorable {
     this.changes.happened(buffer, starts[index], ends[index], kind, event);
   }
 
+  allWillChange(database: number | null, swappedWith?: number): void {
+    this.changes.changeListener?.allWillChange?.(database, swappedWith);
+  }
+
   allChanged(database: number | null): void {
     this.changes.allChanged(database);
   }

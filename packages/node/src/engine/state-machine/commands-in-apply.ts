@@ -19,12 +19,10 @@ import { OverBudget } from "../commands/views/budget-view.ts";
 import type { UnnamedKeysView } from "../commands/views/unnamed-keys-view.ts";
 import { admitWrite, refuseSlot } from "./slot-check.ts";
 import { applyImport, type ImportsInApplyParts } from "./imports-in-apply.ts";
-import type { ShardState } from "../shards/shard-state.ts";
 
 const READ_ONLY = "READONLY the cluster accepts no writes, because its setting read-only is yes";
 
 export interface CommandsInApplyParts extends ImportsInApplyParts {
-  readonly shards: ShardState;
   readonly settings: Pick<ClusterSettings, "current">;
   readonly listener: ApplyListener;
   /** Whether `denyoom` commands are rejected when the keyspace is full. */

@@ -4,8 +4,14 @@ import { selectedDatabase } from "../commands/arguments/database.ts";
 import { parseSmallInteger } from "../commands/arguments/integer.ts";
 import type { WriteCommand } from "../commands/command.ts";
 import { SYNTAX_ERROR } from "../commands/error-texts.ts";
-import { BEFORE_EXPIRY_MS, forEachImported, ImportFailures } from "../commands/import.ts";
+import {
+  BEFORE_EXPIRY_MS,
+  forEachImported,
+  importCondition,
+  ImportFailures,
+} from "../commands/import.ts";
 import { extractKeys } from "../commands/registry/key-extraction.ts";
+import { hasConditionalImports } from "../replay/level-rules.ts";
 import { Argv } from "../resp/argv.ts";
 import { SilentReply } from "../resp/reply.ts";
 import type { ApplyContext } from "./apply-context.ts";
@@ -13,6 +19,8 @@ import { RequestStopped, UNDONE, type AtomicRequests } from "./atomic-requests.t
 import type { Asker, WriteCheck } from "./write-check.ts";
 import type { WriteClient, WriteLookup } from "./write-client.ts";
 import type { BatchReader } from "./batch.ts";
+import type { ShardState } from "../shards/shard-state.ts";
+import { FIRST_SHARD } from "../shards/slot-map.ts";
 
 /** An import that has sent nothing for this long is over. The importer retries for ten minutes during an outage. */
 export const IMPORT_IDLE_MS_MAX: number = 15 * 60_000;
@@ -87,6 +95,7 @@ function copyOf({ id, untilMs, evictedKeys, sequences }: RunningImport): Running
 const NOT_RUNNING = "ERR the import has ended, or the cluster has not heard from it for too long";
 const NOT_APPLIED = "NOTAPPLIED the request with this sequence number was refused";
 const NOT_IMPORTABLE = "ERR only commands that write named keys can be imported";
+const ONLY_IN_APPLY = "ERR FERRITE.IMPORT IF is only allowed within FERRITE.IMPORT APPLY";
 const NEW_KEY = { idleSeconds: null, frequency: null };
 
 export interface ImportsInApplyParts {
@@ -95,6 +104,7 @@ export interface ImportsInApplyParts {
   readonly check: WriteCheck;
   readonly atomic: AtomicRequests;
   readonly imports: ImportTable;
+  readonly shards: ShardState;
   /** Positioned at the current record, which names the user. */
   readonly reader: BatchReader;
 }
@@ -125,11 +135,12 @@ export function applyImport(
     client?.writeDenied?.(command, refusal);
     return reply.error(refusal);
   }
+  if (command.name === importCondition.name) return reply.error(ONLY_IN_APPLY);
   if (argv.length(2) > IMPORT_ID_BYTES_MAX) {
     return reply.error(`ERR the ID of an import has at most ${IMPORT_ID_BYTES_MAX} bytes`);
   }
   const id = argv.latin1(2);
-  if (argv.isWord(1, "BEGIN")) {
+  if (argv.isWord(1, "BEGIN") || argv.isWord(1, "UNDO")) {
     if (imports.begin(id, nowMs)) return reply.ok();
     return reply.error(`ERR ${IMPORTS_MAX} imports are running already`);
   }
@@ -176,10 +187,11 @@ function applyAll(parts: ImportsInApplyParts, context: ApplyContext, runWrite: R
   context.reply = errors;
   context.line = undefined;
   context.importedAtMs = nowMs;
+  let skipsNext = false;
   try {
     const isValid = forEachImported(request, argv, (at) => {
       errors.text = null;
-      applyOne(parts, context, asker, client, runWrite);
+      skipsNext = !skipsNext && applyOne(parts, context, asker, client, runWrite) === "skipNext";
       context.nowMs = nowMs;
       if (errors.text !== null) failures.add(at, errors.text);
     });
@@ -200,7 +212,7 @@ function applyOne(
   asker: Asker,
   client: WriteClient | undefined,
   runWrite: RunWrite,
-): void {
+): "skipNext" | void {
   const { table, check, keyspace } = parts;
   const { argv, reply, nowMs } = context;
   const command = table.lookup(argv);
@@ -215,6 +227,8 @@ function applyOne(
     keyspace.database = database;
     return;
   }
+  if (command.name === importCondition.name && hasConditionalImports(context.featureLevel))
+    return isUnchanged(parts, context) ? undefined : "skipNext";
   const keys = extractKeys(command, argv) ?? [];
   if (command.kind !== "write" || command.flags.includes("noscript") || keys.length === 0) {
     return reply.error(NOT_IMPORTABLE);
@@ -234,4 +248,20 @@ function applyOne(
     const ref = find(key);
     if (ref !== 0) keyspace.bringUse(ref, NEW_KEY, nowMs);
   }
+}
+
+/**
+ * Evaluates FERRITE.IMPORT IF with the stamps of WATCH, which may report a change that has not happened. Shards count their changes
+ * separately, and a flush stamps nothing. A malformed number makes the condition false.
+ */
+function isUnchanged({ shards, keyspace }: ImportsInApplyParts, context: ApplyContext): boolean {
+  const { argv, changes } = context;
+  const [shardId, count, exists] = [3, 4, 5].map((index) => Number(argv.latin1(index)));
+  const key = [argv.buffer, argv.starts[2], argv.ends[2]] as const;
+  return (
+    shardId === (shards.record?.id ?? FIRST_SHARD) &&
+    count <= changes.stamps.count &&
+    exists === Number(keyspace.find(...key, BEFORE_EXPIRY_MS) !== 0) &&
+    !changes.hasAlteredSince(count, ...key)
+  );
 }

@@ -1,6 +1,6 @@
 /** Distributes key changes and messages during apply. Commands report each change once, in order, and this module notifies all listeners. */
 import { byteString } from "../resp/byte-strings.ts";
-import type { Journal, KeyObserver, Restorable } from "@ferrite/storage";
+import { DATABASES, type Journal, type KeyObserver, type Restorable } from "@ferrite/storage";
 import { ENTRIES_RELEASED, KeyEvent } from "../commands/key-event.ts";
 import type { Publication } from "../commands/views/pubsub-view.ts";
 import type { ApplyTimeSlice } from "./apply-listener.ts";
@@ -39,6 +39,13 @@ export interface KeyChangeListener {
     fields: number,
     database: number,
   ): void;
+  /**
+   * The key has had a change that WATCH and tracking ignore, as in Redis, such as that of a consumer group. This and `allWillChange` are
+   * called at once, although the request may still be rolled back.
+   */
+  keyAltered?(buffer: Uint8Array, start: number, end: number, event: string): void;
+  /** A database is about to be flushed or swapped. Null means all databases. */
+  allWillChange?(database: number | null, swappedWith?: number): void;
   /** A database was flushed or swapped. Null means all databases. */
   allChanged(database: number | null): void;
   /** A received snapshot has replaced the keyspace. The individual changes were not reported. */
@@ -114,6 +121,8 @@ export class KeyChanges implements KeyObserver, Restorable {
   isCounting = false;
   /** Called when all keys of database 0 are removed. */
   onFlush: (() => void) | null = null;
+  /** Whether the changes that WATCH ignores are stamped too, for `hasAlteredSince`. */
+  stampsAlterations: () => boolean = () => false;
   /** Collects the changed keys while `debug-spill-bytes` is set. */
   changedKeys: ChangedKey[] | null = null;
   #expiredCount = 0;
@@ -179,7 +188,12 @@ export class KeyChanges implements KeyObserver, Restorable {
   happened(buffer: Uint8Array, start: number, end: number, kind: KeyEvent, event: string): void {
     const { changeListener, waiting } = this;
     const { database } = this.#place;
-    if (kind === KeyEvent.Stream) this.feed?.note(buffer, start, end, event);
+    if (kind === KeyEvent.Stream || kind === KeyEvent.Silent) {
+      if (this.stampsAlterations()) this.stamps.note(buffer, start, end, DATABASES + database);
+      changeListener?.keyAltered?.(buffer, start, end, event);
+      if (kind === KeyEvent.Silent) return;
+      this.feed?.note(buffer, start, end, event);
+    }
     if (event === GROUP_IS_GONE || event === ENTRIES_RELEASED)
       waiting?.keyChanged(buffer, start, end, database, event);
     if (event === ENTRIES_RELEASED) return;
@@ -189,6 +203,14 @@ export class KeyChanges implements KeyObserver, Restorable {
     if (this.#journal.holdsEffects)
       this.#hold(buffer, start, end, { kind, event, database, isChange: false });
     else changeListener.keyEvent(buffer, start, end, kind, event, database);
+  }
+
+  /** Whether the key of the selected database may have changed in any way since there were `count` changes. */
+  hasAlteredSince(count: number, buffer: Uint8Array, start: number, end: number): boolean {
+    const { database } = this.#place;
+    return [database, DATABASES + database].some((place) =>
+      this.stamps.hasChangedSince(count, buffer, start, end, place),
+    );
   }
 
   /**

@@ -25,7 +25,7 @@ import { Budget, type BudgetParts } from "./budget/budget.ts";
 import { SearchIndexes } from "../commands/search-indexes.ts";
 import { ShardState } from "../shards/shard-state.ts";
 import { noteFlush } from "./slot-check.ts";
-import { refusesFullKeyspace } from "../replay/level-rules.ts";
+import { hasConditionalImports, refusesFullKeyspace } from "../replay/level-rules.ts";
 import type { Sha1 } from "../commands/digest.ts";
 import type { Member } from "../membership/member.ts";
 import { SilentReply } from "../resp/reply.ts";
@@ -109,6 +109,8 @@ export class ReplicatedState {
     this.changes.onFlush = () => {
       if (this.shards.isSharded) noteFlush(this.shards);
     };
+    this.changes.stampsAlterations = () =>
+      hasConditionalImports(this.members.level) && this.imports.keepsExpired(this.timeMs);
     this.settings = new ClusterSettings(this.keyspace);
     this.members = new MembersTable(options.members);
     this.budget = new Budget({

@@ -37,14 +37,14 @@ import {
 import { ReplicatedState, type StateMachineOptions } from "./replicated-state.ts";
 
 export class StateMachine extends ReplicatedState {
+  observer: CommandObserver | undefined;
   readonly #transactions: TransactionsInApply = new TransactionsInApply(this);
   readonly #lookahead: Lookahead = new Lookahead();
-  readonly #observer: CommandObserver | undefined;
   #begun: BegunEntry | null = null;
 
   constructor(options: StateMachineOptions) {
     super(options);
-    this.#observer = options.observer;
+    this.observer = options.observer;
   }
 
   /** True while the next entry is partly applied. The state corresponds to no log index until `apply` has finished it. */
@@ -189,7 +189,7 @@ export class StateMachine extends ReplicatedState {
       this.keyspace.database = 0;
       this.context.line = undefined;
       if (begun.reply === null) return false;
-      this.#observer?.commandInterrupted?.();
+      this.observer?.commandInterrupted?.();
       if (this.awaited?.place === null) rehearseLaterWrites(this, begun, entry.data);
       return false;
     }
@@ -215,7 +215,7 @@ export class StateMachine extends ReplicatedState {
         begun.reply === null
           ? (client?.replyForWrite() ?? this.silent)
           : (client?.writeResumes?.() ?? begun.reply));
-      this.#observer?.commandStarts(entry, begun.ran + 1);
+      this.observer?.commandStarts(entry, begun.ran + 1);
       if (isInternalWrite(reader.buffer, reader.recordStart, reader.recordEnd)) {
         applyInternalWrite(this, entry.index, reply);
       } else this.#runCommand(reply, client);
@@ -228,7 +228,7 @@ export class StateMachine extends ReplicatedState {
       }
       returnToDisk(this);
       if (this.changes.changedKeys !== null) this.#spillChanged(false);
-      this.#observer?.commandFinished(begun.ran);
+      this.observer?.commandFinished(begun.ran);
       const joined = waiting.takeJoined();
       if (joined === null) client?.writeApplied(entry.index, diskWait);
       else client?.writeWaits?.(joined.id);

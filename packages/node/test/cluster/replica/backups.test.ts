@@ -1,6 +1,7 @@
 import type { SnapshotMeta } from "@ferrite/raft";
 import { beforeEach, expect, it } from "vitest";
 import {
+  ARCHIVER_ABSENT_MS_MAX,
   BACKUP_IDLE_MS,
   FOLLOWERS_MAX,
   Backups,
@@ -59,6 +60,9 @@ beforeEach(() => {
     monotonicMs: () => nowMs,
     confirm: (done) => done(confirmation),
     appliedEntries: (after) => (after < 5 ? null : []),
+    logCursor: (nextIndex) => ({ nextIndex, read: (_bytesMax, done) => done(null, []) }),
+    admit: (entries) => entries,
+    latest: () => META,
     take: (done) => done({ ok: true, snapshot: { meta: META, keys: 0 } }),
   });
 });
@@ -72,6 +76,12 @@ function begin(name: string, isFresh = true, withSegments = false): SnapshotMeta
   backups.begin(name, { isFresh, withSegments, reader: readerOf(name) }, (given) => {
     reply = given;
   });
+  return reply;
+}
+
+function log(name: string, after: number): unknown {
+  let reply: unknown = "no answer";
+  backups.log(name, after, (given) => (reply = given));
   return reply;
 }
 
@@ -165,11 +175,32 @@ it("frees the slot of a backup client that stops streaming the Raft log", () => 
 });
 
 it("serves log entries to a registered backup client until that client has been idle for too long", () => {
-  expect(backups.log("f", 7)).toMatch(/^ERR there is no such backup/);
+  expect(log("f", 7)).toMatch(/^ERR there is no such backup/);
   expect(backups.follow("f", readerOf("f"))).toBe(null);
-  expect(backups.log("f", 7)).toEqual(new Uint8Array(0));
-  expect(backups.log("f", 4)).toBe(null);
+  expect(log("f", 7)).toEqual(new Uint8Array(0));
+  expect(log("f", 4)).toBe(null);
   nowMs = BACKUP_IDLE_MS + 1;
   backups.tick();
-  expect(backups.log("f", 7)).toMatch(/^ERR there is no such backup/);
+  expect(log("f", 7)).toMatch(/^ERR there is no such backup/);
+});
+
+it("needs the log that a reader has read until it is stored, and keeps an absent archiver's position for a day", () => {
+  backups.follow("f", readerOf("f"));
+  expect(backups.neededAfter).toBe(Infinity);
+  for (const after of [4, 6, 9]) log("f", after);
+  expect(backups.neededAfter).toBe(6);
+  backups.markArchived("f", 1);
+  backups.end("f");
+  nowMs = ARCHIVER_ABSENT_MS_MAX;
+  expect(backups.neededAfter).toBe(9);
+  nowMs++;
+  expect(backups.neededAfter).toBe(Infinity);
+});
+
+it("counts a hold of the existing snapshot as a backup", () => {
+  for (let count = 0; count < BACKUPS_MAX; count++) {
+    expect(backups.holdExisting(`b${count}`, readerOf(""))).toBe(META);
+  }
+  expect(backups.holdExisting("another", readerOf(""))).toMatch(/^ERR 4 backups are being read/);
+  expect(read("b0")).toBe("abc");
 });

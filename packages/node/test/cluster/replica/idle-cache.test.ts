@@ -1,19 +1,19 @@
 /**
- * An idle node releases its in-memory cache of Raft log entries, unless a lagging follower or a log archiver may still need the
- * entries.
+ * An idle node releases its in-memory cache of Raft log entries, unless a lagging follower may still need the
+ * entries. A log archiver reads them from the disk.
  */
+import { decodeEntries } from "@ferrite/storage";
 import { expect, it } from "vitest";
 import {
   CACHE_IDLE_MS,
   RELEASED_BYTES_MIN,
-  RELEASED_CACHE_BYTES_MAX,
 } from "../../../src/cluster/replica/backlog/log-retention.ts";
 import { TestCluster, type TestNode } from "./cluster.ts";
 
 const VALUE_BYTES = 512 * 1024;
 
-function setUp(logCacheBytesMax = RELEASED_CACHE_BYTES_MAX) {
-  const cluster = new TestCluster(3, { logCacheBytesMax, snapshotLogBytes: 2 ** 30 });
+function setUp(limits = { logCacheBytesMax: 2 ** 26, snapshotLogBytes: 2 ** 30 }) {
+  const cluster = new TestCluster(3, limits);
   cluster.settle();
   const leader = cluster.leader();
   const write = (bytes: number): void => {
@@ -42,16 +42,9 @@ it("every node releases its log cache when idle, and fills it again when writes 
   expect(new Set(nodes.map(({ replica }) => replica.machine.stateHash())).size).toBe(1);
 });
 
-it.each([
-  ["a log cache that holds little data", RELEASED_BYTES_MIN / 2, RELEASED_CACHE_BYTES_MAX],
-  [
-    "a log cache whose size limit is above RELEASED_CACHE_BYTES_MAX",
-    RELEASED_BYTES_MIN,
-    RELEASED_CACHE_BYTES_MAX + 1,
-  ],
-])("an idle node keeps %s", (_, bytes, limit) => {
-  const { leader, write, idle } = setUp(limit);
-  write(bytes);
+it("an idle node keeps a log cache that holds little data", () => {
+  const { leader, write, idle } = setUp();
+  write(RELEASED_BYTES_MIN / 2);
   idle();
   expect(isCached(leader)).toBe(true);
 });
@@ -68,13 +61,29 @@ it("an idle leader keeps its log cache until a partitioned follower has caught u
   expect(isCached(leader)).toBe(false);
 });
 
-it("an idle node keeps its log cache if a log archiver has read entries from that node", () => {
-  const { leader, followers, write, idle } = setUp();
-  const { backups } = followers[0].replica.snapshots;
-  backups.follow("archiver", { hasGone: () => false });
-  backups.log("archiver", followers[0].appliedIndex);
-  backups.end("archiver");
-  write(RELEASED_BYTES_MIN);
+it.each([
+  ["catches up from the disk, across snapshots", Infinity, true],
+  ["does not keep more of the log than its limit", 0, false],
+])("an archiver that has fallen behind %s", (_, backlogBytes, catchesUp) => {
+  const limits = { logCacheBytesMax: VALUE_BYTES, snapshotLogBytes: VALUE_BYTES };
+  const { cluster, followers, write, idle } = setUp(limits);
+  const { snapshots, retention } = followers[0].replica;
+  followers[0].disk.findsEntries = true;
+  retention.readerBacklogBytes = backlogBytes;
+  const read = (after: number): number | null => {
+    let reply: Uint8Array | string | null | undefined;
+    snapshots.backups.log("archiver", after, (given) => (reply = given));
+    cluster.runUntil("the log is read", () => reply !== undefined);
+    return reply === null ? null : decodeEntries(reply as Uint8Array, after + 1)!.length;
+  };
+  const start = followers[0].appliedIndex;
+  snapshots.backups.follow("archiver", { hasGone: () => false });
+  read(start);
+  write(2 * RELEASED_BYTES_MIN);
   idle();
-  expect([leader, followers[0]].map(isCached)).toEqual([false, true]);
+  expect(snapshots.takenCount).toBeGreaterThan(4);
+  expect(retention.removedIndex <= start).toBe(catchesUp);
+  let after = start;
+  for (let count = read(after); count !== null && count > 0; count = read(after)) after += count;
+  expect(after).toBe(catchesUp ? followers[0].appliedIndex : start);
 });

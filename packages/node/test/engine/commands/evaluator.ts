@@ -155,6 +155,7 @@ export class Evaluator {
         this.changes.changed(buffer, starts[index], ends[index], kind, event),
       happened: (index, kind, event) =>
         this.changes.happened(buffer, starts[index], ends[index], kind, event),
+      allWillChange: () => undefined,
       allChanged: (database) => this.changes.allChanged(database),
       exchanged: (first, second) => this.changes.exchanged(first, second),
       argv: this.argv,

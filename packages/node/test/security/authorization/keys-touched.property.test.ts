@@ -191,6 +191,7 @@ function run(command: KeyCommand, argv: Argv): { touched: WatchedKeyspace; reply
     featureLevel: FEATURE_LEVEL_MAX,
     changed: () => undefined,
     happened: () => undefined,
+    allWillChange: () => undefined,
     allChanged: () => undefined,
     exchanged: () => undefined,
     argv,

@@ -1,5 +1,5 @@
 /**
- * Decides how much of the applied log is retained: the newest entries in memory and, on a leader, the entries that followers lack on disk.
+ * Decides how much of the applied log is retained: the newest entries in memory, and on disk those that followers and archivers lack.
  *
  *    removed | on disk alone ................ | in memory too |
  *            ^ removedIndex    ^ a snapshot
@@ -10,22 +10,25 @@ import { ReplicaPart, type ReplicaContext } from "../context/context.ts";
 /** For an active follower, the log is kept for this many snapshot intervals, since a snapshot may have to be taken, sent and loaded. */
 export const BACKLOG_SNAPSHOTS_MAX = 4;
 
+/** For a client that reads the log, such as an archiver, it is kept as for an active follower, but at least up to this size. */
+export const READER_BACKLOG_BYTES: number = 1024 * 1024 * 1024;
+
 /** The cache is released when no entry has been applied for this long. */
 export const CACHE_IDLE_MS = 10_000;
 /** A smaller cache is not worth the garbage collection that frees it. */
 export const RELEASED_BYTES_MIN: number = 8 * 1024 * 1024;
-/** The default limit. An operator raises it so that an archiver can catch up after an outage, so a larger cache is never released. */
-export const RELEASED_CACHE_BYTES_MAX: number = 64 * 1024 * 1024;
 
 interface RetentionContext extends ReplicaContext {
-  readonly snapshots: { readonly thresholdBytes: number };
+  readonly snapshots: {
+    readonly thresholdBytes: number;
+    readonly backups: { readonly neededAfter: Index };
+  };
 }
 
 export class LogRetention extends ReplicaPart<RetentionContext> {
   /** Entries up to this index may have been deleted from the disk. */
   removedIndex: Index = 0;
-  /** An archiver has read this node's log. It can catch up only from the cache, which is therefore kept. */
-  isArchived = false;
+  readerBacklogBytes: number = READER_BACKLOG_BYTES;
   #idleIndex: Index = 0;
   #idleSinceMs = 0;
   #snapshotIndex: Index = 0;
@@ -41,16 +44,15 @@ export class LogRetention extends ReplicaPart<RetentionContext> {
     if (lastIndex >= firstIndex) this.#evictTo(lastIndex);
   }
 
-  /** Once a tick. Empties the cache of an idle node, unless a follower or an archiver may need it. */
+  /** Once a tick. Empties the cache of an idle node, unless a follower may need it. */
   releaseIdleCache(appliedIndex: Index, nowMs: number): void {
     if (appliedIndex !== this.#idleIndex) {
       this.#idleIndex = appliedIndex;
       this.#idleSinceMs = nowMs;
     }
-    if (nowMs - this.#idleSinceMs < CACHE_IDLE_MS || this.isArchived) return;
-    const { core, limits, cacheMemory } = this.replica;
+    if (nowMs - this.#idleSinceMs < CACHE_IDLE_MS) return;
+    const { core, cacheMemory } = this.replica;
     if (core.logBytes() < RELEASED_BYTES_MIN) return;
-    if (limits.logCacheBytesMax > RELEASED_CACHE_BYTES_MAX) return;
     for (const { matchIndex } of core.status().progress.values()) {
       if (matchIndex < appliedIndex) return;
     }
@@ -85,10 +87,12 @@ export class LogRetention extends ReplicaPart<RetentionContext> {
   /** The last index that may be deleted. For an inactive follower, only one snapshot interval of log is retained. */
   #unwantedIndex(): Index {
     const replica = this.replica;
-    let index = Infinity;
-    if (replica.service.isDiskFull) return index;
+    if (replica.service.isDiskFull) return Infinity;
+    const { thresholdBytes, backups } = replica.snapshots;
+    const readerBytes = Math.max(this.readerBacklogBytes, thresholdBytes * BACKLOG_SNAPSHOTS_MAX);
+    let index = Math.max(backups.neededAfter, this.#indexBefore(readerBytes));
     for (const { matchIndex, active } of replica.core.status().progress.values()) {
-      const bytesMax = replica.snapshots.thresholdBytes * (active ? BACKLOG_SNAPSHOTS_MAX : 1);
+      const bytesMax = thresholdBytes * (active ? BACKLOG_SNAPSHOTS_MAX : 1);
       index = Math.min(index, Math.max(matchIndex, this.#indexBefore(bytesMax)));
     }
     return index;

@@ -76,6 +76,10 @@ export class ReplicatedMembers extends MembershipLeader {
     });
   }
 
+  founders(): MembersTable["founders"] {
+    return this.table.founders;
+  }
+
   /** The change under way, or the last one. */
   change(): MemberChange | null {
     return this.table.change;

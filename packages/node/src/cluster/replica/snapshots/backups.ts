@@ -3,7 +3,12 @@
  * its client may be gone.
  */
 import type { Entry, Index, SnapshotMeta } from "@ferrite/raft";
-import { encodeEntries, type ColdSegment, type SnapshotStore } from "@ferrite/storage";
+import {
+  encodeEntries,
+  type ColdSegment,
+  type LogCursor,
+  type SnapshotStore,
+} from "@ferrite/storage";
 import type { SnapshotCallback } from "./saves.ts";
 
 /**
@@ -30,9 +35,13 @@ export const BACKUP_IDLE_MS = 600_000;
 export const LOG_PART_BYTES: number = 2 * 1024 * 1024;
 /** The limit on clients that tail the log. */
 export const FOLLOWERS_MAX = 16;
+/** The log is kept for an archiver that has not reported for up to this long. */
+export const ARCHIVER_ABSENT_MS_MAX = 86_400_000;
 
 const GONE =
   "ERR there is no such backup: it has ended, or was not read for 10 minutes, or the node was restarted";
+
+const TOO_MANY = `ERR ${BACKUPS_MAX} backups are being read from this node already; try again later`;
 
 const NEEDS_SEGMENTS =
   "ERR this node has values on disk (maxdisk), which this client would leave out; use the ferrite command of version 0.3.0 or later";
@@ -45,6 +54,15 @@ interface Range {
 interface Place {
   readonly reader: BackupReader;
   lastReadMs: number;
+}
+
+interface Follower extends Place {
+  /** The log after this index is kept for the client. It advances only when the client has stored what it has read. */
+  keptAfter: Index;
+  /** The last index that the client is known to have. */
+  reached: Index;
+  /** While it reads from disk. A cursor holds some megabytes of read-ahead. */
+  cursor: LogCursor | null;
 }
 
 interface Held extends Place {
@@ -68,6 +86,12 @@ export interface BackupsPorts {
   confirm(done: (errorText: string | null) => void): void;
   /** See RaftCoreApi. */
   appliedEntries(after: Index, bytesMax: number): readonly Entry[] | null;
+  /** Reads the applied entries that are no longer in memory. */
+  logCursor(index: Index): LogCursor;
+  /** See SafeMode.admitAll. */
+  admit(entries: readonly Entry[]): readonly Entry[];
+  /** The newest snapshot, or null before the first. */
+  latest(): SnapshotMeta | null;
   /** See SnapshotManager.ask. */
   take(done: (answer: SnapshotCallback) => void): void;
 }
@@ -75,11 +99,13 @@ export interface BackupsPorts {
 export class Backups {
   readonly #ports: BackupsPorts;
   readonly #held: Map<string, Held> = new Map();
-  readonly #followers: Map<string, Place> = new Map();
+  readonly #followers: Map<string, Follower> = new Map();
   /** The number of backups whose snapshot is still being written. */
   #beginning = 0;
   #lastStoredMs = 0;
   #archiveDueMs = 0;
+  /** How far an archiver has stored the log. This outlives its connection, so that it can continue after a restart. */
+  #archived: { readonly index: Index; readonly atMs: number } | null = null;
 
   constructor(ports: BackupsPorts) {
     this.#ports = ports;
@@ -87,12 +113,7 @@ export class Backups {
 
   /** Retains a snapshot under a secret `name`. `done` is called once, with the snapshot or an error text. */
   begin(name: string, request: BackupRequest, done: (backup: SnapshotMeta | string) => void): void {
-    this.tick();
-    if (this.#held.size + this.#beginning >= BACKUPS_MAX && !this.#displace(this.#held)) {
-      return done(
-        `ERR ${BACKUPS_MAX} backups are being read from this node already; try again later`,
-      );
-    }
+    if (!this.#hasRoom()) return done(TOO_MANY);
     this.#beginning++;
     const end = (backup: SnapshotMeta | string): void => {
       this.#beginning--;
@@ -105,29 +126,48 @@ export class Backups {
     });
   }
 
-  #take(
+  /** Like `begin`, for the snapshot that the node already has. Returns null if it has none. */
+  holdExisting(name: string, reader: BackupReader): SnapshotMeta | string | null {
+    const meta = this.#ports.latest();
+    if (meta === null) return null;
+    return this.#hasRoom() ? this.#hold(name, meta, { reader, withSegments: true }) : TOO_MANY;
+  }
+
+  /** Calls `done` with null once this node has applied every acknowledged write, or with an error text. */
+  confirm(done: (errorText: string | null) => void): void {
+    this.#ports.confirm(done);
+  }
+
+  #hasRoom(): boolean {
+    this.tick();
+    return this.#held.size + this.#beginning < BACKUPS_MAX || this.#displace(this.#held);
+  }
+
+  #take(name: string, request: BackupRequest, done: (backup: SnapshotMeta | string) => void): void {
+    this.#ports.take((answer) =>
+      done(answer.ok ? this.#hold(name, answer.snapshot.meta, request) : `ERR ${answer.errorText}`),
+    );
+  }
+
+  #hold(
     name: string,
-    { reader, withSegments }: BackupRequest,
-    done: (backup: SnapshotMeta | string) => void,
-  ): void {
-    this.#ports.take((answer) => {
-      if (!answer.ok) return done(`ERR ${answer.errorText}`);
-      const { meta } = answer.snapshot;
-      const cold = this.#ports.cold.holdSnapshot();
-      const { segments } = cold;
-      if (segments.length > 0 && !withSegments) {
-        cold.release();
-        return done(NEEDS_SEGMENTS);
-      }
-      const releaseSnapshot = this.#ports.store.hold(meta);
-      const release = (): void => {
-        releaseSnapshot();
-        cold.release();
-      };
-      const lastReadMs = this.#ports.monotonicMs();
-      this.#held.set(name, { meta, segments, release, loaded: null, reader, lastReadMs });
-      return done(meta);
-    });
+    meta: SnapshotMeta,
+    { reader, withSegments }: Omit<BackupRequest, "isFresh">,
+  ): SnapshotMeta | string {
+    const cold = this.#ports.cold.holdSnapshot();
+    const { segments } = cold;
+    if (segments.length > 0 && !withSegments) {
+      cold.release();
+      return NEEDS_SEGMENTS;
+    }
+    const releaseSnapshot = this.#ports.store.hold(meta);
+    const release = (): void => {
+      releaseSnapshot();
+      cold.release();
+    };
+    const lastReadMs = this.#ports.monotonicMs();
+    this.#held.set(name, { meta, segments, release, loaded: null, reader, lastReadMs });
+    return meta;
   }
 
   /**
@@ -182,8 +222,11 @@ export class Backups {
 
   /** Records that the client has archived the log, and when it will do so again. Returns an error if it does not follow the log. */
   markArchived(name: string, dueMs: number): string | null {
-    if (!this.#followers.has(name)) return GONE;
+    const follower = this.#followers.get(name);
+    if (follower === undefined) return GONE;
     this.#archiveDueMs = dueMs;
+    follower.keptAfter = follower.reached;
+    this.#archived = { index: follower.reached, atMs: this.#ports.monotonicMs() };
     return null;
   }
 
@@ -205,20 +248,44 @@ export class Backups {
     if (this.#followers.size >= FOLLOWERS_MAX && !this.#displace(this.#followers)) {
       return `ERR ${FOLLOWERS_MAX} clients already follow the log of this node`;
     }
-    this.#followers.set(name, { reader, lastReadMs: this.#ports.monotonicMs() });
+    const position = { keptAfter: Infinity, reached: Infinity, cursor: null };
+    this.#followers.set(name, { reader, lastReadMs: this.#ports.monotonicMs(), ...position });
     return null;
   }
 
   /**
-   * Returns the applied entries after an index, encoded for `decodeEntries`, and empty if there are none. Null means
-   * that they are no longer in memory, so a new backup is needed. A string is an error.
+   * Gives the applied entries after an index, encoded for `decodeEntries`, and empty if there are none. Null means
+   * that they are no longer on disk, so a new backup is needed. A string is an error.
    */
-  log(name: string, after: Index): Uint8Array | string | null {
+  log(name: string, after: Index, done: (entries: Uint8Array | string | null) => void): void {
     const follower = this.#followers.get(name);
-    if (follower === undefined) return GONE;
+    if (follower === undefined) return done(GONE);
     follower.lastReadMs = this.#ports.monotonicMs();
-    const entries = this.#ports.appliedEntries(after, LOG_PART_BYTES);
-    return entries === null ? null : encodeEntries(entries);
+    const give = (entries: readonly Entry[]): void => {
+      follower.keptAfter = Math.min(follower.keptAfter, after);
+      follower.reached = after;
+      done(encodeEntries(this.#ports.admit(entries)));
+    };
+    const { cursor: previous } = follower;
+    follower.cursor = null;
+    const cached = this.#ports.appliedEntries(after, LOG_PART_BYTES);
+    if (cached !== null) return give(cached);
+    const cursor = previous?.nextIndex === after + 1 ? previous : this.#ports.logCursor(after + 1);
+    return cursor.read(LOG_PART_BYTES, (error, entries) => {
+      if (error !== null) return done(`ERR the log cannot be read: ${error.message}`);
+      if (entries.length === 0) return done(null);
+      follower.cursor = cursor;
+      return give(entries);
+    });
+  }
+
+  /** Clients may still ask for the log after this index. It is Infinity without such a client. */
+  get neededAfter(): Index {
+    const archived = this.#archived;
+    const isExpected =
+      archived !== null && this.#ports.monotonicMs() - archived.atMs <= ARCHIVER_ABSENT_MS_MAX;
+    const indexes = Array.from(this.#followers.values(), ({ keptAfter }) => keptAfter);
+    return Math.min(isExpected ? archived.index : Infinity, ...indexes);
   }
 
   /** Releases idle backups and log readers. */

@@ -107,11 +107,11 @@ export class SnapshotManager extends ReplicaPart<SnapshotsContext> {
       store: snapshots,
       monotonicMs,
       confirm: (done) => replica.confirmRead(done),
-      appliedEntries: (after, bytesMax) => {
-        replica.retention.isArchived = true;
-        const entries = this.replica.core.appliedEntries(after, bytesMax);
-        return entries && (safeMode?.admitAll(entries) ?? entries);
-      },
+      appliedEntries: (after, bytesMax) => replica.core.appliedEntries(after, bytesMax),
+      logCursor: (index) =>
+        replica.ports.logCursor(index, (at) => replica.core.compactedTermAt(at)),
+      admit: (entries) => safeMode?.admitAll(entries) ?? entries,
+      latest: () => this.#latest,
       take: (done) => this.ask(done),
       cold: backupPort(this.#cold),
     });

@@ -1,4 +1,5 @@
 /** Converts a client's expiry time (seconds or milliseconds, relative or absolute) to Unix ms. */
+import { keepsLongExpiries } from "../../replay/level-rules.ts";
 import { INT64_MAX, INT64_MIN } from "./integer.ts";
 
 /**
@@ -19,7 +20,12 @@ export interface ExpiryForm {
  * For SET, GETEX and similar commands. Returns `INVALID_EXPIRY` if the time is not positive or exceeds 63 bits of
  * milliseconds.
  */
-export function positiveExpiry(value: number | bigint, form: ExpiryForm, nowMs: number): number {
+export function positiveExpiry(
+  value: number | bigint,
+  form: ExpiryForm,
+  nowMs: number,
+  featureLevel?: number,
+): number {
   if (value <= 0) return INVALID_EXPIRY;
   const factor = form.unit === "seconds" ? 1000 : 1;
   const base = form.origin === "now" ? nowMs : 0;
@@ -29,11 +35,22 @@ export function positiveExpiry(value: number | bigint, form: ExpiryForm, nowMs: 
   }
   const exact = BigInt(value) * BigInt(factor) + BigInt(base);
   if (exact > INT64_MAX) return INVALID_EXPIRY;
-  return EXPIRY_MS_MAX;
+  return clamped(exact, featureLevel);
+}
+
+function clamped(expireAtMs: bigint, featureLevel: number | undefined): number {
+  return keepsLongExpiries(featureLevel)
+    ? Math.min(Number(expireAtMs), EXPIRY_MS_MAX)
+    : EXPIRY_MS_MAX;
 }
 
 /** For the EXPIRE commands, which also accept past times. Returns null if the time overflows 63 bits of milliseconds. */
-export function anyExpiry(value: number | bigint, form: ExpiryForm, nowMs: number): number | null {
+export function anyExpiry(
+  value: number | bigint,
+  form: ExpiryForm,
+  nowMs: number,
+  featureLevel?: number,
+): number | null {
   const factor = form.unit === "seconds" ? 1000n : 1n;
   const base = form.origin === "now" ? nowMs : 0;
   if (typeof value === "number") {
@@ -42,5 +59,5 @@ export function anyExpiry(value: number | bigint, form: ExpiryForm, nowMs: numbe
   }
   const scaled = BigInt(value) * factor;
   if (scaled > INT64_MAX || scaled < INT64_MIN || scaled + BigInt(base) > INT64_MAX) return null;
-  return scaled > 0n ? EXPIRY_MS_MAX : -EXPIRY_MS_MAX;
+  return scaled > 0n ? clamped(scaled + BigInt(base), featureLevel) : -EXPIRY_MS_MAX;
 }

@@ -56,7 +56,7 @@ function runRestore(context: WriteContext): void {
   if (typeof options === "string") return reply.error(options);
   const old = findKey(context, 1);
   if (old !== 0 && !options.replace) return reply.error("BUSYKEY Target key name already exists.");
-  const expireAtMs = expiryOf(argv, options, nowMs);
+  const expireAtMs = expiryOf(context, options);
   if (typeof expireAtMs === "string") return reply.error(expireAtMs);
   const content = payloadContent(argv.bytes(3), !hasRedis88Payloads(context.featureLevel));
   if (content === null) return reply.error("ERR DUMP payload version or checksum are wrong");
@@ -107,13 +107,16 @@ function build(context: WriteContext, key: ByteRange, content: Buffer): boolean 
 }
 
 /** Returns the expiry in Unix ms, 0 for none, or an error text. */
-function expiryOf(argv: Argv, { isAbsolute }: Options, nowMs: number): number | string {
+function expiryOf(
+  { argv, nowMs, featureLevel }: WriteContext,
+  { isAbsolute }: Options,
+): number | string {
   const ttl = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
   if (ttl === null) return NOT_AN_INTEGER;
   if (ttl < 0) return "ERR Invalid TTL value, must be >= 0";
   if (Number(ttl) === 0) return 0;
   const form = { unit: "milliseconds", origin: isAbsolute ? "epoch" : "now" } as const;
-  return anyExpiry(ttl, form, nowMs) ?? Number.MAX_SAFE_INTEGER;
+  return anyExpiry(ttl, form, nowMs, featureLevel) ?? Number.MAX_SAFE_INTEGER;
 }
 
 function parseOptions(argv: Argv): Options | string {

@@ -16,6 +16,7 @@ function flushKeyspace(context: WriteContext, database: number | null): void {
   const isAsync = argv.count === 2 && argv.isWord(1, "ASYNC");
   const isOption = isAsync || (argv.count === 2 && argv.isWord(1, "SYNC"));
   if (argv.count > 1 && !isOption) return reply.error(SYNTAX_ERROR);
+  context.allWillChange(database);
   if (database === null) keyspace.clear();
   else if (isAsync && flushesLazily(context.featureLevel ?? 0)) keyspace.clearDatabaseLazily();
   else keyspace.clearDatabase();
@@ -86,6 +87,8 @@ export const swapdb: WriteCommand = write("swapdb", "server", {
     if (typeof first === "string") return reply.error(first);
     if (typeof second === "string") return reply.error(second);
     if (first !== second) {
+      context.allWillChange(first, second);
+      context.allWillChange(second, first);
       keyspace.exchangeDatabases(first, second);
       context.exchanged(first, second);
     }

@@ -28,7 +28,7 @@ function setExpiry(context: WriteContext, form: ExpiryForm, commandName: string)
   if (typeof conditions === "string") return reply.error(conditions);
   const value = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
   if (value === null) return reply.error(NOT_AN_INTEGER);
-  const expireAtMs = anyExpiry(value, form, nowMs);
+  const expireAtMs = anyExpiry(value, form, nowMs, context.featureLevel);
   if (expireAtMs === null) return reply.error(invalidExpireTime(commandName));
   const ref = findKey(context, 1);
   if (ref === 0 || !allows(conditions, keyspace.expireAtMs(ref), expireAtMs))

@@ -1,6 +1,7 @@
 /** PFDEBUG and PFSELFTEST. */
 import { keyAt, write, stateless } from "../builders.ts";
 import type { KeyContext, WriteCommand, WriteContext, EdgeCommand } from "../command.ts";
+import { KeyEvent } from "../key-event.ts";
 import { findString } from "../string/value.ts";
 import { readRegister, countDense, writeRegister } from "./dense-registers.ts";
 import { HyperLogLogDraft } from "./draft.ts";
@@ -43,6 +44,7 @@ function makeDense(context: WriteContext, ref: number): HyperLogLogDraft | null 
   if (draft === null || !draft.makeDense()) return refused(context.reply, CORRUPTED);
   if (!isDense(context, ref)) {
     storeDraft(context, 2, ref);
+    context.happened(2, KeyEvent.Silent, "pfdebug");
     context.effects?.addRequest();
   }
   return draft;

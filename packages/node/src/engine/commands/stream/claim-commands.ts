@@ -69,7 +69,7 @@ function runXclaim(context: WriteContext): void {
     readId(argv.buffer, argv.starts[index], argv.ends[index], id);
     if (claim(context, options, Number(minIdle))) claimed.add(id);
   }
-  closeGroup(context, 2);
+  closeGroup(context, 2, "xclaim");
   replyClaimed(context, claimed, options.isJustId);
 }
 
@@ -240,7 +240,7 @@ function claimIdle(
   const next = isMore && group.seekPending(from) ? group.pendingId : from.toFirst();
   reply.array(3);
   replyId(reply, next);
-  closeGroup(context, 2);
+  closeGroup(context, 2, "xclaim");
   replyClaimed(context, claimed, options.isJustId);
   replyClaimed(context, deleted, true);
 }

@@ -71,10 +71,11 @@ function deleteEntry(
     // The previous entry may have left another group open.
     openGroup(context, streams.head.ref, 2);
     if (!streams.group.acknowledge(id)) return NOT_FOUND;
-    closeGroup(context, 2);
+    closeGroup(context, 2, "xack");
   }
   if (policy === "ACKED" && isReferenced(streams, id)) return STILL_REFERENCED;
-  if (policy === "DELREF") removeReferences(streams, id);
+  if (policy === "DELREF" && removeReferences(streams, id))
+    context.happened(1, KeyEvent.Silent, "xack");
   return streams.rows.delete(id) || acknowledges ? DELETED : NOT_FOUND;
 }
 
@@ -117,7 +118,7 @@ export const xack: WriteCommand = write("xack", "stream", {
       if (keyspace.streams.group.acknowledge(id)) acknowledged += 1;
     }
     if (acknowledged > 0) {
-      closeGroup(context, 2);
+      closeGroup(context, 2, "xack");
       context.effects?.addRequest();
     }
     reply.integer(acknowledged);

@@ -55,7 +55,7 @@ export function deliverNew(
     if (!options.isAcknowledged) deliver(context, target, id, context.nowMs, 1);
   }
   noteProgress(context, keyIndex, options.group);
-  closeGroup(context, options.group);
+  closeGroup(context, options.group, "xreadgroup", keyIndex);
   return { keyIndex, ids, first };
 }
 
@@ -81,7 +81,7 @@ export function deliverAgain(
     }
     isMore = from.increment();
   }
-  closeGroup(context, options.group);
+  closeGroup(context, options.group, "xreadgroup", keyIndex);
   return { keyIndex, ids, first: null };
 }
 
@@ -123,7 +123,7 @@ function claimIdle(
     const target = { key: keyIndex, group: options.group };
     deliver(context, target, id, nowMs, oneMoreDelivery(context, deliveries));
   }
-  if (ids.count > 0) closeGroup(context, options.group);
+  if (ids.count > 0) closeGroup(context, options.group, "xreadgroup", keyIndex);
   return { ids, before, nextIdleInMs };
 }
 

@@ -1,7 +1,8 @@
 /** Opens streams and consumer groups for the stream commands. */
 import { ValueType, type EntryRef } from "@ferrite/storage";
 import { ArgumentRange } from "../arguments/argument-range.ts";
-import type { KeyContext } from "../command.ts";
+import type { KeyContext, WriteContext } from "../command.ts";
+import { KeyEvent } from "../key-event.ts";
 import { findOfType, findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { quotedArgument } from "../registry/refusal.ts";
 
@@ -21,10 +22,12 @@ export function openGroup(context: KeyContext, ref: EntryRef, index: number): bo
   return context.keyspace.streams.group.open(new ArgumentRange().set(context.argv, index));
 }
 
-/** Writes back the changes to the open group and its stream. */
-export function closeGroup({ argv, keyspace }: KeyContext, index: number): void {
+/** Writes back the changes to the open group and its stream. A command without a key event gives the name of its `change`. */
+export function closeGroup(context: WriteContext, index: number, change?: string, key = 1): void {
+  const { argv, keyspace } = context;
   keyspace.streams.group.close(new ArgumentRange().set(argv, index));
   keyspace.streams.close();
+  if (change !== undefined) context.happened(key, KeyEvent.Silent, change);
 }
 
 /** "NOGROUP No such key 's' or consumer group 'g'". Some commands append to it. */

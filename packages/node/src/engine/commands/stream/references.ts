@@ -24,11 +24,16 @@ export function isReferenced({ head, group }: Streams, id: StreamId): boolean {
   return false;
 }
 
-export function removeReferences({ head, group }: Streams, id: StreamId): void {
+/** Returns whether there were any. */
+export function removeReferences({ head, group }: Streams, id: StreamId): boolean {
+  let hadAny = false;
   for (let rank = 0; rank < head.groups.count; rank += 1) {
     group.openAt(rank);
-    if (group.acknowledge(id)) group.closeAt(rank);
+    if (!group.acknowledge(id)) continue;
+    group.closeAt(rank);
+    hadAny = true;
   }
+  return hadAny;
 }
 
 /** The ID up to which all groups have read, which is valid until the next call, and the sum of their pending entries. */

@@ -58,6 +58,7 @@ function runXadd(context: WriteContext): void {
     streams.idempotentIds.recognize(message.producer, message.id, nowMs, options.id)
   ) {
     streams.close();
+    context.happened(1, KeyEvent.Silent, "xadd-duplicate");
     replyId(reply, options.id);
     return;
   }

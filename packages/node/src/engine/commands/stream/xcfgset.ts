@@ -3,6 +3,7 @@ import { keyAt, write } from "../builders.ts";
 import type { WriteCommand } from "../command.ts";
 import { integerAt } from "../arguments/integer.ts";
 import { NO_SUCH_KEY, NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
+import { KeyEvent } from "../key-event.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { idempotencyResetCost } from "./costs.ts";
 import { openStream } from "./open-stream.ts";
@@ -40,6 +41,7 @@ export const xcfgset: WriteCommand = write("xcfgset", "stream", {
     if (seconds !== durationSeconds || ids !== idsPerProducerMax) {
       streams.idempotentIds.reset(seconds, ids);
       streams.close();
+      context.happened(1, KeyEvent.Silent, "xcfgset");
       context.effects?.addRequest();
     }
     reply.ok();

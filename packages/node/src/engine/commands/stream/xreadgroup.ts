@@ -67,7 +67,7 @@ function serveConsumer(context: WriteContext, index: number): void {
       : deliverNew(context, options, index);
   if (delivery === null) {
     touchConsumer(context, index, options.group + 1);
-    closeGroup(context, options.group);
+    closeGroup(context, options.group, "xreadgroup", index);
   }
   replyKeys(context, [{ keyIndex: index }], () => {
     if (delivery === null) reply.array(0);
@@ -134,7 +134,7 @@ function runXreadgroup(context: WriteContext): void {
     const found = deliverAvailable(context, options, keyIndex, mayRead);
     // A delivery has closed the group already.
     if (found.delivery !== null) deliveries.push(found.delivery);
-    else if (hasChanged) closeGroup(context, options.group);
+    else if (hasChanged) closeGroup(context, options.group, "xreadgroup", keyIndex);
     nextIdleInMs = Math.min(nextIdleInMs, found.nextIdleInMs);
   }
   if (deliveries.length === 0 && line !== undefined) {

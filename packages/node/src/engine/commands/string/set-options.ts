@@ -88,7 +88,7 @@ export function readExpiry(
     reply.error(NOT_AN_INTEGER);
     return INVALID_EXPIRY;
   }
-  const expireAtMs = positiveExpiry(value, option.form, context.nowMs);
+  const expireAtMs = positiveExpiry(value, option.form, context.nowMs, context.featureLevel);
   if (expireAtMs === INVALID_EXPIRY) reply.error(invalidExpireTime(option.commandName));
   return expireAtMs;
 }

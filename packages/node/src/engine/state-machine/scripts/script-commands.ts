@@ -474,6 +474,10 @@ class NestedContext implements ScriptContext {
     this.#changes.published(publication, this.outlet !== null);
   }
 
+  allWillChange(database: number | null, swappedWith?: number): void {
+    this.#changes.changeListener?.allWillChange?.(database, swappedWith);
+  }
+
   allChanged(database: number | null): void {
     this.#changes.allChanged(database);
   }

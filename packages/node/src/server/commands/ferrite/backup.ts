@@ -1,6 +1,7 @@
 /** FERRITE.BACKUP and its subcommands. */
 import type { SnapshotMeta } from "@ferrite/raft";
-import { LEVEL_0_2 } from "../../../engine/feature-level.ts";
+import { LEVEL_0_2, LEVEL_0_5 } from "../../../engine/feature-level.ts";
+import { FIRST_SHARD } from "../../../engine/shards/slot-map.ts";
 import type { Reply } from "../../../engine/resp/reply.ts";
 import { container } from "../../../engine/commands/builders.ts";
 import { edge, type EdgeContext } from "../edge-command.ts";
@@ -28,10 +29,6 @@ function nodeFacts({ replica, atRest }: ServerView): ReplyFields {
     encrypted_at_rest: Number(atRest.status().enabled),
   };
 }
-
-/** Shards restored to one time could lose or repeat the slots that were moving then. The CLI looks for "sharded cluster". */
-const NO_ARCHIVE_OF_SHARDS =
-  "ERR log archiving (--archive) is not supported in a sharded cluster; take periodic backups instead";
 
 /** Refers to the requesting client by ID, so that the backup does not keep its connection object alive. */
 function readerOf({ server, client: { id } }: EdgeContext): BackupReader {
@@ -67,6 +64,75 @@ const backupBegin: EdgeCommand = edge("ferrite.backup|begin", FACTS, {
         else writeHeld(later, held, { backup: name, ...nodeFacts(server) });
       });
     });
+  },
+});
+
+const SINCE_0_5 = { ...FACTS, since: "0.5.0", needsLevel: LEVEL_0_5 } as const;
+
+/** FERRITE.BACKUP EXISTING: the node has the log after its newest snapshot, so the two hold its recent history. */
+const backupExisting: EdgeCommand = edge("ferrite.backup|existing", SINCE_0_5, {
+  summary: "Retains the newest snapshot that the node already has for reading",
+  readsAllKeys: true,
+  tips: ["nondeterministic_output"],
+  run(context) {
+    const { reply, server } = context;
+    const name = newBackupName(server);
+    const held = server.replica.backups.holdExisting(name, readerOf(context));
+    if (held === null) reply.nullBulk();
+    else if (typeof held === "string") reply.error(held);
+    else writeHeld(reply, held, { backup: name, ...nodeFacts(server) });
+  },
+});
+
+/** Where the logs of a cluster are, so that a client needs no further permission to find them. */
+function groupFacts(server: ServerView): ReplyFields {
+  const { replica } = server;
+  const { record } = server.shards.slots;
+  const members = replica.membership.all();
+  return {
+    ...nodeFacts(server),
+    index: replica.appliedIndex(),
+    snapshot_index: replica.snapshotIndex(),
+    shard_id: record?.id ?? FIRST_SHARD,
+    layout: JSON.stringify({
+      founders: replica.membership.founders(),
+      members: members.map(({ id, name, clientAddress, tlsAddress }) => ({
+        id,
+        name,
+        clientAddress,
+        tlsAddress,
+      })),
+      revision: record?.map.revision ?? 0,
+      shards:
+        record?.map.shards.map((shard) => ({
+          id: shard.id,
+          clusterId: shard.clusterId,
+          members: shard.members,
+        })) ?? [],
+    }),
+  };
+}
+
+/** FERRITE.BACKUP POSITION [STALE]: without STALE, every write that was acknowledged before `time_ms` is at `index` or before it. */
+const backupPosition: EdgeCommand = edge("ferrite.backup|position", SINCE_0_5, {
+  answersLater: true,
+  summary: "Returns the end of the log, and the members and shards that have the logs",
+  readsAllKeys: true,
+  syntax: "[STALE]",
+  tips: ["nondeterministic_output"],
+  skipsAudit: true,
+  run(context) {
+    const { argv, reply, server } = context;
+    if (argv.count === 3 && argv.isWord(2, "STALE")) return replyValue(reply, groupFacts(server));
+    if (argv.count > 2) return reply.error(SYNTAX_ERROR);
+    const answer = answerLater(context);
+    const timeMs = Math.floor(server.replica.logicalNowMs());
+    return server.replica.backups.confirm((errorText) =>
+      answer((later) => {
+        if (errorText === null) replyValue(later, { ...groupFacts(server), time_ms: timeMs });
+        else later.error(errorText);
+      }),
+    );
   },
 });
 
@@ -132,17 +198,20 @@ const backupLog: EdgeCommand = edge("ferrite.backup|log", FACTS, {
   tips: ["nondeterministic_output"],
   skipsAudit: true,
   run(context) {
-    const { argv, reply, server } = context;
+    const { argv, server } = context;
     const after = readCount(context, 3, SEQUENCE_RANGE);
     if (after === null) return undefined;
-    if (server.shards.isSharded) return reply.error(NO_ARCHIVE_OF_SHARDS);
     const { replica } = server;
-    const entries = replica.backups.log(argv.latin1(2), after);
-    if (entries === null) return reply.nullBulk();
-    if (typeof entries === "string") return reply.error(entries);
-    const isCutOff = replica.leaderId() === null && replica.writeRefusal() !== null;
-    // An empty reply would keep the client on this partitioned node while the cluster moves on.
-    return entries.length === 0 && isCutOff ? reply.error(CUT_OFF) : reply.bulk(entries);
+    const answer = answerLater(context);
+    return replica.backups.log(argv.latin1(2), after, (entries) =>
+      answer((later) => {
+        if (entries === null) return later.nullBulk();
+        if (typeof entries === "string") return later.error(entries);
+        const isCutOff = replica.leaderId() === null && replica.writeRefusal() !== null;
+        // An empty reply would keep the client on this partitioned node while the cluster moves on.
+        return entries.length === 0 && isCutOff ? later.error(CUT_OFF) : later.bulk(entries);
+      }),
+    );
   },
 });
 
@@ -155,13 +224,11 @@ const backupFollow: EdgeCommand = edge("ferrite.backup|follow", FACTS, {
   tips: ["nondeterministic_output"],
   run(context) {
     const { reply, server } = context;
-    if (server.shards.isSharded) return reply.error(NO_ARCHIVE_OF_SHARDS);
     const { backups } = server.replica;
     const name = newBackupName(server);
     const refusal = backups.follow(name, readerOf(context));
     if (refusal !== null) return reply.error(refusal);
-    const index = server.replica.appliedIndex();
-    return replyValue(reply, { backup: name, ...nodeFacts(server), index });
+    return replyValue(reply, { backup: name, ...groupFacts(server) });
   },
 });
 
@@ -199,6 +266,8 @@ const backupHelp: EdgeCommand = helpCommand(
     "    Retain a snapshot of all acknowledged writes. Return its name and size.",
     "    STALE: use this node's local state, even if there is no leader.",
     "    SEGMENTS: also retain the segments of cold values. Required if there are any.",
+    "EXISTING",
+    "    Like BEGIN, for the newest snapshot that the node already has. Return nil without one.",
     "READ <backup> <offset> <length>",
     "    Return a byte range of the snapshot. Its segments follow it, in the order of their IDs.",
     "STORED <backup> [<interval>]",
@@ -210,6 +279,9 @@ const backupHelp: EdgeCommand = helpCommand(
     "    Start following the log. Return a name for LOG and this node's applied index.",
     "LOG <backup> <index>",
     "    Return the entries after the index, or nil if this node has compacted them.",
+    "POSITION [STALE]",
+    "    Return the index of all acknowledged writes, the members and the shards.",
+    "    STALE: return this node's applied index, even if there is no leader.",
   ],
 );
 
@@ -224,6 +296,8 @@ export const ferriteBackup: ContainerCommand = container("ferrite.backup", "ferr
     backupEnd,
     backupFollow,
     backupLog,
+    backupExisting,
+    backupPosition,
     backupHelp,
   ],
 });

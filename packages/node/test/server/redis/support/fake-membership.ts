@@ -26,6 +26,9 @@ export class FakeMembership {
   all(): readonly MemberStatus[] {
     return this.members;
   }
+  founders(): readonly MemberStatus[] {
+    return this.members;
+  }
   change(): MemberChange | null {
     return this.lastChange;
   }

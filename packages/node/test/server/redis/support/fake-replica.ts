@@ -364,7 +364,9 @@ export class FakeReplica implements WritePath, ReplicaView {
     read: (_name, _range, done) => done("ERR there are no snapshots here"),
     end: () => undefined,
     follow: () => "ERR there is no log here",
-    log: () => "ERR there is no log here",
+    log: (_name, _after, done) => done("ERR there is no log here"),
+    holdExisting: () => null,
+    confirm: (done) => done(null),
   };
 
   disk(): DiskFacts {
