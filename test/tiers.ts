@@ -75,7 +75,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/{sim/mutations/mutations,compat/cluster,security/three-nodes/users-survive}",
     // These wait for timeouts under load.
     "test/{e2e/lease-reads,security/user-recovery}",
-    "packages/cli/test/backup/{archive,safe-defaults,verified-backups}",
+    "packages/cli/test/{backup/{archive,safe-defaults,verified-backups},history/history}",
     "test/e2e/clients/cluster-wide",
     "test/e2e/{broken-output,liveness,log-output,idle-memory,slow-writes}",
     "test/security/three-nodes/revocation-partition",
@@ -100,7 +100,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/compat/migration/complete-copies",
     "test/{e2e/tiering/value-repair,security/at-rest/refusals,compat/migration/cutover}",
     "test/e2e/{bench-leader,planned-stop,refusals,restarts,state-check,embedding/cluster}",
-    "test/e2e/shards/{large-values,operating,local-clusters,backup,restored-first,semantic-cache,script-messages}",
+    "test/e2e/shards/{history,large-values,operating,local-clusters,backup,restored-first,semantic-cache,script-messages}",
     "test/e2e/standby/{live-region,one-shard,promotions,shards}",
     "test/e2e/tiering/{bullmq,collections,repair,semantic-cache,shards,spilling}",
     "test/e2e/peers/{discovery,joining-node,peer-rotation}",

@@ -23,6 +23,10 @@ const BENCHMARKS: ReadonlyMap<string, readonly [program: string, about: string]>
       "Convergence time and traffic for up to 100 simulated members",
     ],
   ],
+  [
+    "history",
+    ["history/main.ts", "`ferrite history` and `undo` on an archive of ten million writes"],
+  ],
   ["idle", ["../chaos/idle-nodes/main.ts", "The CPU time of idle nodes"]],
   [
     "leases",

@@ -9,6 +9,7 @@ import { devCommand } from "./dev/dev-command.ts";
 import { doctorCommand } from "./doctor/doctor-command.ts";
 import { drillCommand } from "./drill/drill-command.ts";
 import { exportCommand } from "./export/export-command.ts";
+import { historyCommand, showCommand, undoCommand } from "./history/history-command.ts";
 import { importCommand } from "./import/import-command.ts";
 import { initCommand } from "./init/init-command.ts";
 import { memberCommand } from "./member/member-command.ts";
@@ -42,6 +43,9 @@ export async function allCommands(
     exportCommand(world, finish),
     backupCommand(world, finish),
     restoreCommand(world, finish),
+    historyCommand(world, finish),
+    showCommand(world, finish),
+    undoCommand(world, finish),
     recoverCommand(world),
     safeModeCommand(world),
   ];

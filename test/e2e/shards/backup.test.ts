@@ -164,9 +164,6 @@ it("Unsupported operations on a sharded backup are refused with a specific messa
   const [, second] = readdirSync(folder).toSorted();
   const node = to(cluster.shards[1]);
   expect(await failure("backup", "one.backup", ...node)).toContain("one file for each shard");
-  expect(await failure("backup", folder, "--archive", ...node)).toContain(
-    "not supported in a sharded",
-  );
   const restore = ["--dir", "unused", "--node-name", "n1"];
   expect(await failure("restore", join(folder, second), ...restore)).toContain(
     "shard 1, but shard-id is 0",
@@ -175,7 +172,7 @@ it("Unsupported operations on a sharded backup are refused with a specific messa
     "not the ID of a shard",
   );
   expect(await failure("restore", folder, "--to-index", "999999", ...restore)).toContain(
-    "sharded cluster",
+    "the archive ends before that point",
   );
 });
 

@@ -1,6 +1,7 @@
 /** For each page of the manual, its prerequisites and the context that its commands need. */
 import { PRODUCTION } from "./production-reader.ts";
 import type { Reader, Scene } from "./read-page.ts";
+import { undoReader } from "./undo-reader.ts";
 
 const DEV_IS_UP = "Ctrl-C stops";
 const NODE_IS_UP = "Ready to accept connections";
@@ -118,6 +119,7 @@ export const READERS: Readonly<Record<string, Reader>> = {
       },
     },
   },
+  "docs/operating/undo.md": undoReader(DEV_IS_UP),
   "docs/operating/standby.md": {
     has: `begin '${DEV_IS_UP}' 'ferrite dev --set region=east'${SHARD_NODE}
       for n in 1 2 3; do shard_node west$n 710$n --region west --seeds 127.0.0.1:16379; done`,

@@ -103,8 +103,8 @@ async function keepLog(world: World, target: string, request: Request): Promise<
   const openStore = (): Promise<BackupStore> => folderFor(world, target);
   const { archive, every = null } = request;
   const { keepArchive } = await import("./archive-log.ts");
-  const take = async (): Promise<BackupFile["facts"]> =>
-    (await backUp(world, target, request)).files[0].facts;
+  const take = async (): Promise<readonly BackupFile["facts"][]> =>
+    (await backUp(world, target, request)).files.map(({ facts }) => facts);
   const backups = new ArchiveBackups(world, { everyMs: every, take });
   const intervalMs = typeof archive === "number" ? archive : ARCHIVE_INTERVAL_MS;
   await untilStopped(world, (pause) =>
@@ -135,7 +135,12 @@ async function backUp(world: World, target: string, flags: Request): Promise<Tak
   }
   const { takeBackup } = await import("./take-backup.ts");
   const retention = keep === undefined ? null : { keep, everyMs: every ?? null };
-  const taken = await takeBackup(world, { ...flags, place, retention });
+  const taken = await takeBackup(world, {
+    ...flags,
+    place,
+    retention,
+    withEmptyShards: archive !== undefined,
+  });
   for (const line of flags.json ? [reportJson(taken)] : reportLines(taken)) {
     if (place.kind === "stream") world.complain(line);
     else world.print(line);

@@ -7,28 +7,43 @@ import type { StoredFile } from "./backup-store.ts";
 import { InvalidArgumentError } from "commander";
 import { CliError, badArgument } from "../errors.ts";
 
-/** The names of the parts of an archived log contain the cluster ID and the index range, and sort by index. */
-const PART_NAME = /^ferrite-([0-9a-f]{8})-log-(\d{16})-(\d{16})\.part$/;
+/**
+ * The names of the parts of an archived log contain the first shard's cluster ID and the index range, and sort by index. Those of a
+ * further shard also have its number and its own cluster ID.
+ */
+const PART_NAME =
+  /^ferrite-([0-9a-f]{8})-log-(\d{16})-(\d{16})(?:\.shard-(\d+)-([0-9a-f]{8}))?\.part$/;
 const DIGITS = 16;
 
-export interface NamedPart extends StoredFile {
+/** One Raft group. `group` is the first eight characters of its cluster ID, which changes when a shard is restored. */
+export interface GroupName {
+  readonly shardId: number;
+  readonly group: string;
+}
+
+export interface NamedPart extends StoredFile, GroupName {
   readonly first: number;
   readonly last: number;
 }
 
-export function partName(clusterId: string, first: number, last: number): string {
+export function partName(clusterId: string, first: number, last: number, of?: GroupName): string {
   const [from, to] = [first, last].map((index) => String(index).padStart(DIGITS, "0"));
-  return `ferrite-${clusterId.slice(0, 8)}-log-${from}-${to}.part`;
+  const shard = of === undefined || of.shardId === 0 ? "" : `.shard-${of.shardId}-${of.group}`;
+  return `ferrite-${clusterId.slice(0, 8)}-log-${from}-${to}${shard}.part`;
 }
 
-/** The parts of one cluster, oldest first. `cluster` is the first eight characters of its ID. */
+/** The empty part that says until when an idle shard has had no further entry. */
+export function endName(clusterId: string, { shardId, group }: GroupName): string {
+  return `ferrite-${clusterId.slice(0, 8)}-log.shard-${shardId}-${group}.end`;
+}
+
+/** The parts of all shards of one cluster, by their indexes. `cluster` is the first eight characters of its ID. */
 export function namedParts(files: readonly StoredFile[], cluster: string): readonly NamedPart[] {
   return files
     .flatMap((file) => {
-      const match = PART_NAME.exec(file.name);
-      return match?.[1] === cluster
-        ? [{ ...file, first: Number(match[2]), last: Number(match[3]) }]
-        : [];
+      const [, of, first, last, shardId = "0", group = cluster] = PART_NAME.exec(file.name) ?? [];
+      const numbers = { first: Number(first), last: Number(last), shardId: Number(shardId) };
+      return of === cluster ? [{ ...file, ...numbers, group }] : [];
     })
     .toSorted((left, right) => left.first - right.first || left.last - right.last);
 }

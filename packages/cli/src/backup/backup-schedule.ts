@@ -14,7 +14,8 @@ const BACKOFF_MS = { min: 2000, max: 60_000 };
 export interface BackupPlan {
   /** Null: take a backup only when the archived log needs one. */
   readonly everyMs: number | null;
-  take(): Promise<{ readonly index: number }>;
+  /** Resolves with the file of each Raft group. */
+  take(): Promise<readonly { readonly clusterId: string; readonly index: number }[]>;
 }
 
 /**
@@ -28,8 +29,8 @@ export class ArchiveBackups {
   #dueAtMs: number;
   #retryAtMs = 0;
   #retryMs = BACKOFF_MS.min;
-  /** The log after this index has no base backup. */
-  #lackingAt: number | null = null;
+  /** By cluster ID, the index after which a group's log has no base backup. */
+  readonly #lackingAt = new Map<string, number>();
   /** Stays set after a fatal error, so that `finish` rethrows it. */
   #running: Promise<void> | null = null;
   #hasEnded = false;
@@ -47,20 +48,21 @@ export class ArchiveBackups {
   }
 
   /** False while the entries that are being archived cannot be restored for lack of a backup. */
-  get hasBase(): boolean {
-    return this.#lackingAt === null;
+  hasBase(clusterId: string): boolean {
+    return !this.#lackingAt.has(clusterId);
   }
 
   /** Requests a backup at this index or later. Null withdraws the request. */
-  need(index: number | null): void {
-    this.#lackingAt = index;
+  need(clusterId: string, index: number | null): void {
+    if (index === null) this.#lackingAt.delete(clusterId);
+    else this.#lackingAt.set(clusterId, index);
   }
 
   /** Starts a backup in the background if one is due. @throws the fatal error of the previous backup (see `succeeds`) */
   async look(): Promise<void> {
     if (this.#hasEnded) await this.finish();
     const nowMs = Date.now();
-    const isDue = this.#lackingAt !== null || nowMs >= this.#dueAtMs;
+    const isDue = this.#lackingAt.size > 0 || nowMs >= this.#dueAtMs;
     if (this.#running !== null || !isDue || nowMs < this.#retryAtMs) return;
     this.#running = this.#take().finally(() => (this.#hasEnded = true));
     // The next call of `look` or `finish` rethrows the error.
@@ -69,19 +71,28 @@ export class ArchiveBackups {
 
   /** Waits for the running backup. @throws its fatal error */
   async finish(): Promise<void> {
-    await this.#running;
+    const running = this.#running;
+    await running;
+    // Each shard's archiver calls this, and another may have started the next backup meanwhile.
+    if (this.#running !== running) return;
     this.#running = null;
     this.#hasEnded = false;
   }
 
   async #take(): Promise<void> {
     const isTaken = await succeeds(this.#world, async () => {
-      const { index } = await this.#plan.take();
-      if (this.#lackingAt !== null && index >= this.#lackingAt) this.#lackingAt = null;
+      const asked = [...this.#lackingAt.keys()];
+      const files = await this.#plan.take();
+      for (const [clusterId, needed] of this.#lackingAt) {
+        const file = files.find((each) => each.clusterId === clusterId);
+        // A group without a file has left the cluster, unless it is newer than this backup.
+        if (file === undefined ? asked.includes(clusterId) : file.index >= needed)
+          this.#lackingAt.delete(clusterId);
+      }
       this.#dueAtMs = Date.now() + (this.#plan.everyMs ?? Infinity);
     });
     this.#hasTaken ||= isTaken;
-    const isEnough = isTaken && this.#lackingAt === null;
+    const isEnough = isTaken && this.#lackingAt.size === 0;
     this.#retryAtMs = isEnough ? 0 : Date.now() + this.#retryMs;
     this.#retryMs = isEnough ? BACKOFF_MS.min : Math.min(2 * this.#retryMs, BACKOFF_MS.max);
   }

@@ -32,9 +32,10 @@ export function followersOf({ members, leaderId }: NodeReport): readonly MemberR
 export class BackupSources {
   readonly #world: World;
   readonly #given: ResolvedFlags;
-  #seen: readonly ResolvedFlags[] = [];
+  #seen: readonly ResolvedFlags[];
 
-  constructor(world: World, given: ConnectionFlags) {
+  constructor(world: World, given: ConnectionFlags, others: readonly ConnectionFlags[] = []) {
+    this.#seen = others.map(resolveFlags);
     this.#world = world;
     this.#given = resolveFlags(given);
   }

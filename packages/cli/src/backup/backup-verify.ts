@@ -105,47 +105,59 @@ async function verify(
   const { keyCountProblem, OfflineSegments, shardSetProblem } =
     await import("@ferrite/node/backup");
   const { openShardPart } = await import("./stored-backup.ts");
-  const { loadFile, loadRestored } = await import("./restore-source.ts");
-  const segments = new OfflineSegments(tmpdir());
-  const source = { path, to: null, flags, shardId: null, segments, onlyVerifies: true, losses };
+  const { loadFile } = await import("./archive.ts");
+  const { loadRestored } = await import("./restore-source.ts");
   const checked = (name: string, restored: Restored): ReturnType<typeof summaryOf> => {
-    const { machine, header } = restored;
-    const hasGoneOn = machine.appliedIndex > header.index;
+    const summary = summaryOf(restored);
     const problem =
-      hasGoneOn || losses.count > 0 ? null : keyCountProblem(machine.keyspace, header);
+      summary.hasGoneOn || losses.count > 0
+        ? null
+        : keyCountProblem(restored.machine.keyspace, restored.header);
     if (problem !== null) throw new CliError("refused", `${name} ${problem}`);
-    return summaryOf(restored);
+    return summary;
   };
   // Only the summary is kept, so that one shard is in memory at a time.
-  const first = await loadRestored(world, source, secrets)
-    .then((restored) => checked(path, restored))
-    .finally(() => segments.close());
-  const { header, end } = first;
-  if (header.shard === undefined) return { header, end };
+  const verifyShard = (shardId: number | null): Promise<ReturnType<typeof summaryOf>> => {
+    const segments = new OfflineSegments(tmpdir());
+    const source = { path, to: null, flags, shardId, segments, onlyVerifies: true, losses };
+    return loadRestored(world, source, secrets)
+      .then((restored) => checked(path, restored))
+      .finally(() => segments.close());
+  };
+  const first = await verifyShard(null);
+  const { header } = first;
   const parts = [];
-  for (const id of header.shard.ids) {
-    if (id === header.shard.id) {
-      parts.push(first);
-      continue;
+  for (const id of first.shardIds) {
+    if (id === (header.shard?.id ?? 0)) parts.push(first);
+    else if (first.isOfArchive) parts.push(await verifyShard(id));
+    else {
+      const backup = await openShardPart(first, id);
+      const machine = await loadFile({ backup, file: first.file }, secrets, {
+        segments: null,
+        losses,
+      });
+      parts.push(checked(backup.name, { ...first, machine, header: backup.header }));
     }
-    const part = await openShardPart(first, id);
-    const chosen = { backup: part, file: first.file };
-    const machine = await loadFile(chosen, secrets, { segments: null, losses });
-    parts.push(
-      checked(part.name, { machine, header: part.header, file: null, isOfArchive: false }),
-    );
   }
+  const { end } = first;
+  if (header.shard === undefined) return { header, end };
+  const shards = parts.slice(0, header.shard.ids.length).map((part) => part.header);
+  // The logs of the shards may end in the middle of a move, which a restore repairs.
+  if (parts.some(({ hasGoneOn }) => hasGoneOn)) return { header, end, shards };
   const problem = shardSetProblem(parts.flatMap(({ shard }) => shard ?? []));
   if (problem !== null) throw new CliError("refused", `${path} cannot be restored: ${problem}`);
-  return { header, end, shards: parts.map((part) => part.header) };
+  return { header, end, shards };
 }
 
-function summaryOf({ machine, header, file, isOfArchive }: Restored) {
+function summaryOf({ machine, header, file, isOfArchive, shardIds }: Restored) {
   const { appliedIndex: index, timeMs } = machine;
   const { record } = machine.shards;
   return {
     header,
     file,
+    isOfArchive,
+    shardIds,
+    hasGoneOn: index !== header.index || (record?.id ?? 0) !== (header.shard?.id ?? 0),
     end: isOfArchive ? { index, time: new Date(timeMs).toISOString() } : null,
     shard: record && { record, aclRevision: machine.users.record().revision },
   };

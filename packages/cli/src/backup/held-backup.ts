@@ -23,7 +23,7 @@ import {
 import { openSession } from "../connection/operator-login.ts";
 import { readShardList } from "../connection/shard-discovery.ts";
 import { BackupSources } from "./backup-source.ts";
-import { mapDecoder, type Decoded } from "../connection/resp-value.ts";
+import { mapDecoder, type RespValue } from "../connection/resp-value.ts";
 
 /** The node replies only after it has written a snapshot of all data. */
 const HOLD_TIMEOUT_MS = 3_600_000;
@@ -51,16 +51,26 @@ export interface HeldPart {
   readonly readSegment: ReadSegment;
 }
 
+export interface HoldRequest {
+  readonly sources: BackupSources;
+  /** Use the contacted node's local state, even without a leader. */
+  readonly stale: boolean;
+  /** The archived log of a shard that has no slots yet needs a backup too. */
+  readonly withEmptyShards?: boolean;
+}
+
 /** Runs `work` with the parts in the order of their shards, and releases them afterwards. @throws CliError */
 export async function withHeldParts<T>(
   world: World,
-  { sources, stale }: { readonly sources: BackupSources; readonly stale: boolean },
+  { sources, stale, withEmptyShards = false }: HoldRequest,
   work: (parts: readonly HeldPart[]) => Promise<T>,
 ): Promise<T> {
   await using holder = new Holder(world, stale);
   const source = await sources.choose(stale);
   const part = await holder.hold(source);
-  return await work(part.shard === null ? [part] : await holder.holdSet(part, source));
+  return await work(
+    part.shard === null ? [part] : await holder.holdSet(part, source, withEmptyShards),
+  );
 }
 
 class Holder {
@@ -91,13 +101,17 @@ class Holder {
     }
     const shard = readShardFacts(head);
     const cold = readColdFacts(head);
-    if (shard !== null || cold !== null) this.#keepAlive(session, held);
+    if (shard !== null || cold !== null) this.#held.use(keepAlive(session, held));
     const readSegment = heldSegmentReader(session, held);
     return { session, held, state, shard, cold, readSegment, pieces: startingWith(head, rest) };
   }
 
   /** The snapshot of the contacted node has the slot map, so the user needs no permission besides that for backups. */
-  async holdSet(contacted: HeldPart, source: ConnectionFlags): Promise<readonly HeldPart[]> {
+  async holdSet(
+    contacted: HeldPart,
+    source: ConnectionFlags,
+    withEmpty: boolean,
+  ): Promise<readonly HeldPart[]> {
     let { map } = contacted.shard!.record;
     const own = map.shards
       .flatMap(({ members }) => members)
@@ -114,7 +128,10 @@ class Holder {
       let problem: string | null = "slots are being moved";
       if (given === null || map.moves.length === 0) {
         const [firstShard, ...others] = map.shards;
-        const parts = await allSettled(others.filter(({ slots }) => slots.length > 0).map(part));
+        const wanted = others.filter(
+          (shard) => shard.slots.length > 0 || (withEmpty && shard.clusterId !== null),
+        );
+        const parts = await allSettled(wanted.map(part));
         // The first shard comes last, so that it has every change of the map and the users that the other shards have
         // copied.
         parts.unshift(await part(firstShard));
@@ -166,16 +183,16 @@ class Holder {
     }
     throw new CliError("refused", "slots are still being moved; try again when that has ended");
   }
+}
 
-  /**
-   * The parts are read one after the other, and a large segment takes long to store, so a waiting part must be kept
-   * from expiring. A failure here surfaces when the part is read.
-   */
-  #keepAlive(session: NodeSession, { name }: HeldBackup): void {
-    const touch = (): void =>
-      void session.ask([["FERRITE.BACKUP", "READ", name, "0", "1"]]).catch(() => undefined);
-    this.#held.use(setInterval(touch, KEEP_ALIVE_MS));
-  }
+/**
+ * The parts are read one after the other, and a large segment takes long to store, so a waiting part must be kept
+ * from expiring. A failure here surfaces when the part is read.
+ */
+export function keepAlive(session: NodeSession, { name }: HeldBackup): Disposable {
+  const touch = (): void =>
+    void session.ask([["FERRITE.BACKUP", "READ", name, "0", "1"]]).catch(() => undefined);
+  return setInterval(touch, KEEP_ALIVE_MS);
 }
 
 /** Like `Promise.all`, but no snapshot is still being taken when it rejects. */
@@ -191,7 +208,14 @@ async function* startingWith(head: Buffer, rest: AsyncIterable<Buffer>): AsyncGe
 
 const PART_BYTES: number = 1024 * 1024;
 
-export type HeldBackup = Decoded<typeof decodeHeld>;
+export interface HeldBackup extends Pick<
+  BackupFacts,
+  "clusterId" | "node" | "index" | "term" | "sizeBytes" | "configuration"
+> {
+  /** The node's handle for the snapshot. */
+  readonly name: string;
+  readonly isEncryptedAtRest: boolean;
+}
 
 /** Releases the snapshot. A failure is ignored, because the node releases it by itself after a while. */
 export async function releaseBackup(session: NodeSession, name: string): Promise<void> {
@@ -222,13 +246,12 @@ export async function holdBackup(session: NodeSession, isStale: boolean): Promis
   return held;
 }
 
-const decodeHeld = mapDecoder((fields) => {
+export const decodeHeld: (reply: RespValue) => HeldBackup | null = mapDecoder((fields) => {
   const [name, clusterId, configuration] = ["backup", "cluster_id", "configuration"].map((field) =>
     fields.text(field),
   );
   if (!name || !clusterId || !configuration) return null;
   return {
-    /** The node's handle for the snapshot. */
     name,
     clusterId,
     node: fields.text("node") ?? "",

@@ -1,9 +1,10 @@
 /** `ferrite restore`: creates the data directory of a new cluster from a backup. */
 import { SETTINGS } from "@ferrite/node/config";
-import { Command, InvalidArgumentError } from "commander";
+import { Command } from "commander";
 import { wholeNumber } from "../connection/connection-options.ts";
 import { readSettings, addSettingOptions } from "../start/given-settings.ts";
 import { shortPath } from "../terminal/paths.ts";
+import { readTime } from "../terminal/time-option.ts";
 import type { World, Finish } from "../world.ts";
 import { Losses } from "./losses.ts";
 import { SOURCE_HELP, withSourceOptions, type SourceFlags } from "./backup-location.ts";
@@ -17,6 +18,8 @@ with empty data directories, using \`ferrite member add\`.
 If values on disk are corrupt in the backup, their keys are named, all others are restored, and the exit status is 1.
 
 A sharded cluster is restored once for each shard. In a folder, shard-id selects that shard's file.
+
+To bring keys back into a running cluster, use \`ferrite undo\`.
 
 Examples:
   $ ferrite restore ferrite.backup --dir /var/lib/ferrite --node-name n1
@@ -112,11 +115,4 @@ function readShardId(text: string): number {
   const parsed = kind.parse(text);
   if (parsed.ok) return parsed.value;
   throw badArgument(`--shard-id ${text} is not the ID of a shard`);
-}
-
-/** @throws InvalidArgumentError */
-function readTime(text: string): number {
-  const timeMs = /^\d{4}-\d\d-\d\dT/.test(text) ? Date.parse(text) : Number.NaN;
-  if (Number.isFinite(timeMs)) return timeMs;
-  throw new InvalidArgumentError("It must be a time like 2026-03-01T06:30:00Z.");
 }

@@ -1,34 +1,38 @@
 /** Chooses the backup from which a restore starts, and replays the archived log on top of it. */
 import {
   BackupError,
-  loadBackup,
   openBackup,
-  replayPart,
+  replayEntry,
+  replayListener,
   salvageSegments,
+  timeOf,
+  type Entry,
   type OfflineSegments,
   type OpenBackup,
-  type RestorePoint,
+  type StateMachine,
 } from "@ferrite/node/backup";
 import { CliError, badArgument } from "../errors.ts";
+import { timeText } from "../terminal/time-option.ts";
 import type { World } from "../world.ts";
-import {
-  ArchiveSecrets,
-  openShardPart,
-  segmentFolderOf,
-  openStored,
-  type KnownPart,
-} from "./stored-backup.ts";
-import { namedBackups, backupsOfCluster, namedParts, type NamedPart } from "./backup-names.ts";
+import { Archive, filesOfSet, groupOf, loadFile, type GroupFile } from "./archive.ts";
+import { ArchiveSecrets, openShardPart, openStored, type KnownPart } from "./stored-backup.ts";
+import { namedBackups, backupsOfCluster, type GroupName } from "./backup-names.ts";
 import {
   backupLocation,
   readPlace,
   refuseClusterChoice,
   type SourceFlags,
 } from "./backup-location.ts";
-import type { BackupStore } from "./backup-store.ts";
+import type { BackupStore, StoredFile } from "./backup-store.ts";
 import type { Losses } from "./losses.ts";
 
-type LoadedState = Awaited<ReturnType<typeof loadBackup>>;
+/** If both fields are null, the entire archive is replayed. */
+export interface RestorePoint {
+  /** The last entry to apply. */
+  readonly index: number | null;
+  /** Later writes are omitted. In Unix ms. */
+  readonly timeMs: number | null;
+}
 
 export interface RestoreSource {
   /** A backup, or a folder of them. */
@@ -46,9 +50,11 @@ export interface RestoreSource {
 }
 
 export interface Restored extends KnownPart {
-  readonly machine: LoadedState;
+  readonly machine: StateMachine;
   /** Whether an archived log was searched for. */
   readonly isOfArchive: boolean;
+  /** The shards that can be restored to the same point. */
+  readonly shardIds: readonly number[];
 }
 
 /**
@@ -70,73 +76,78 @@ export async function loadRestored(
   return restored;
 }
 
-/** Loads one file. @throws CliError, BackupError */
-export async function loadFile(
-  { backup, file }: Chosen,
-  secrets: ArchiveSecrets,
-  { segments, losses }: { readonly segments: OfflineSegments | null; readonly losses: Losses },
-): Promise<LoadedState> {
-  const { header } = backup;
-  const { onLost, onInvalid, onProblem } = losses;
-  const folder = segmentFolderOf({ header, file });
-  const loading = { folder, segments, onLost, onInvalid, onProblem };
-  return await loadBackup(backup, await secrets.of(backup), loading);
-}
-
 async function loadAndReplay(
   world: World,
   source: RestoreSource,
   secrets: ArchiveSecrets,
 ): Promise<Restored> {
-  const load = (chosen: Chosen, willReplay = false): Promise<LoadedState> =>
-    loadFile(chosen, secrets, {
-      segments: source.onlyVerifies && !willReplay ? null : source.segments,
-      losses: source.losses,
-    });
-  const place = await backupLocation(world, source.path);
+  const { path, losses } = source;
+  const place = await backupLocation(world, path);
   const isFolder = place.kind === "store" && place.name === null;
-  if (!isFolder) refuseClusterChoice(source.path, source.flags.fromCluster ?? null);
-  if (place.kind === "stream" || (!isFolder && source.to === null)) {
-    if (source.to !== null) {
-      throw badArgument("--to-time and --to-index need the folder with the archived log");
-    }
-    const { name, pieces, file } = await readPlace(world, source.path, source.flags);
-    const backup = await openBackup(name, pieces);
-    await requireShard(backup, source);
-    const machine = await load({ backup, file });
-    return { machine, header: backup.header, file, isOfArchive: false };
+  if (!isFolder) refuseClusterChoice(path, source.flags.fromCluster ?? null);
+  if (place.kind === "store" && (isFolder || source.to !== null))
+    return await loadArchive(world, source, secrets, place);
+  if (source.to !== null) {
+    throw badArgument("--to-time and --to-index need the folder with the archived log");
   }
+  const { name, pieces, file } = await readPlace(world, path, source.flags);
+  const backup = await openBackup(name, pieces);
+  const { header } = backup;
+  await requireShard(backup, source);
+  const segments = source.onlyVerifies ? null : source.segments;
+  const machine = await loadFile({ backup, file }, secrets, { segments, losses });
+  return { machine, header, file, isOfArchive: false, shardIds: header.shard?.ids ?? [0] };
+}
+
+/** `name` is the backup to start from, or null for the newest one that is early enough. */
+async function loadArchive(
+  world: World,
+  source: RestoreSource,
+  secrets: ArchiveSecrets,
+  { store, name }: { readonly store: BackupStore; readonly name: string | null },
+): Promise<Restored> {
+  const { losses } = source;
   const to = source.to ?? { index: null, timeMs: null };
-  const { store, name } = place;
-  const chosen =
-    name === null ? await chooseBackup(store, source, to) : await openEarlyEnough(store, name, to);
-  if (chosen === null) {
-    const what = isFolder
-      ? "contains no backup from before that point"
-      : "was taken after that point: name an older backup, or the folder of backups";
+  const files = await store.list();
+  const set = await chooseSet(
+    store,
+    name === null ? candidates(files, source) : [name],
+    source,
+    to,
+  );
+  if (set === null) {
+    const what =
+      name === null
+        ? "contains no backup from before that point"
+        : "was taken after that point: name an older backup, or the folder of backups";
     throw new CliError("notFound", `${source.path} ${what}`);
   }
-  const { backup, file } = chosen;
-  if (backup.header.shard !== undefined) {
-    await backup.close();
-    if (source.to !== null) {
-      throw badArgument(
-        "--to-time and --to-index cannot restore a sharded cluster: name the shard's backup file",
-      );
-    }
-    const part = await openShardPart({ header: backup.header, file }, source.shardId ?? 0);
-    const state = await load({ backup: part, file });
-    return { machine: state, header: part.header, file, isOfArchive: false };
-  }
-  await requireShard(backup, source);
-  const { clusterId, index } = backup.header;
-  const parts = namedParts(await store.list(), clusterId.slice(0, 8)).filter(
-    ({ last }) => last > index,
-  );
-  const machine = await load(chosen, parts.length > 0);
-  const warn = (text: string): void => world.complain(`ferrite: ${text}`);
-  await replayArchive(machine, store, parts, source.segments, secrets, { clusterId, to, warn });
-  return { machine, header: backup.header, file, isOfArchive: true };
+  const archive = new Archive(store, files, set[0].header.clusterId.slice(0, 8), secrets);
+  const added = await addedShards(archive, set, to);
+  const shardIds = [...set.map(({ header }) => groupOf(header).shardId), ...added.keys()];
+  const shardId = source.shardId ?? 0;
+  const file = { store, name: set[0].name };
+  let { header } = set[0];
+  let group = added.get(shardId);
+  let machine: StateMachine;
+  if (group === undefined) {
+    const backup = await (header.shard
+      ? openShardPart({ header, file }, shardId)
+      : openStored(store, file.name));
+    await requireShard(backup, source);
+    ({ header } = backup);
+    group = groupOf(header);
+    const needsValues =
+      !source.onlyVerifies || archive.nextIndex(group.group, header.index) !== null;
+    machine = await loadFile({ backup, file }, secrets, {
+      segments: needsValues ? source.segments : null,
+      losses,
+    });
+  } else machine = await (await archive.foundingOf(group.group))!.load(source);
+  const lastIndex =
+    to.index ?? (await archive.consistentEnd(group.group, set, to.timeMs ?? Infinity));
+  await replayArchive(world, machine, { archive, group, to, lastIndex, segments: source.segments });
+  return { machine, header, file, isOfArchive: true, shardIds };
 }
 
 /** Refuses to restore one shard's keys as another shard. */
@@ -148,69 +159,102 @@ async function requireShard(backup: OpenBackup, { shardId }: RestoreSource): Pro
   throw badArgument(`${backup.name} is a backup of ${what}, but shard-id is ${shardId}`);
 }
 
-interface Chosen {
-  readonly backup: OpenBackup;
-  readonly file: KnownPart["file"];
+/** The folder's backups, newest first. */
+function candidates(
+  files: readonly StoredFile[],
+  { path, flags, shardId, to }: RestoreSource,
+): readonly string[] {
+  const backups = backupsOfCluster(namedBackups(files), {
+    path,
+    cluster: flags.fromCluster ?? null,
+  });
+  // A name has the index of the first shard.
+  const indexMax = (shardId ?? 0) === 0 ? (to?.index ?? Infinity) : Infinity;
+  return backups.flatMap(({ name, index }) => (index <= indexMax ? name : [])).toReversed();
 }
 
-/** The newest backup that is not later than the restore point. */
-async function chooseBackup(
+/** The first backup without writes after the restore point, which a log replay cannot undo. An index is that of the restored shard. */
+async function chooseSet(
   store: BackupStore,
-  { path, flags: { fromCluster } }: RestoreSource,
-  to: RestorePoint,
-): Promise<Chosen | null> {
-  const backups = backupsOfCluster(namedBackups(await store.list()), {
-    path,
-    cluster: fromCluster ?? null,
-  });
-  for (const { name, index } of backups.toReversed()) {
-    if (index > (to.index ?? Infinity)) continue;
-    const backup = await openEarlyEnough(store, name, to);
-    if (backup !== null) return backup;
+  names: readonly string[],
+  { shardId }: RestoreSource,
+  { index, timeMs }: RestorePoint,
+): Promise<readonly GroupFile[] | null> {
+  const isEarly = ({ header }: GroupFile): boolean =>
+    header.timeMs <= (timeMs ?? Infinity) &&
+    (groupOf(header).shardId !== (shardId ?? 0) || header.index <= (index ?? Infinity));
+  for (const name of names) {
+    const set = await filesOfSet(store, name);
+    if (set.every(isEarly)) return set;
   }
   return null;
 }
 
-/** Returns null if the backup contains writes after the restore point, which a log replay cannot undo. */
-async function openEarlyEnough(
-  store: BackupStore,
-  name: string,
-  to: RestorePoint,
-): Promise<Chosen | null> {
-  const backup = await openStored(store, name);
-  const { index, timeMs } = backup.header;
-  if (index <= (to.index ?? Infinity) && timeMs <= (to.timeMs ?? Infinity))
-    return { backup, file: { store, name } };
-  await backup.close();
-  return null;
+/** By shard, the groups that have joined after the backup. Their logs are archived from the first entry on. */
+async function addedShards(
+  archive: Archive,
+  set: readonly GroupFile[],
+  { timeMs }: RestorePoint,
+): Promise<ReadonlyMap<number, GroupName>> {
+  const added: (GroupName & { readonly foundedMs: number })[] = [];
+  for (const name of archive.loggedGroups) {
+    if (set.some(({ header }) => groupOf(header).shardId === name.shardId)) continue;
+    const { foundedMs = Infinity } = (await archive.foundingOf(name.group)) ?? {};
+    const hasLeft =
+      ((await archive.quietUntilMs(name, Infinity)) || Infinity) < set[0].header.timeMs;
+    if (foundedMs <= (timeMs ?? Number.MAX_VALUE) && !hasLeft) added.push({ ...name, foundedMs });
+  }
+  return new Map(
+    added.toSorted((a, b) => a.foundedMs - b.foundedMs).map((name) => [name.shardId, name]),
+  );
 }
 
+interface ArchiveReplay {
+  readonly archive: Archive;
+  readonly group: GroupName;
+  readonly to: RestorePoint;
+  readonly lastIndex: number;
+  readonly segments: OfflineSegments;
+}
+
+/** @throws BackupError NOT_REACHED */
 async function replayArchive(
-  machine: LoadedState,
-  store: BackupStore,
-  parts: readonly NamedPart[],
-  segments: OfflineSegments,
-  secrets: ArchiveSecrets,
-  how: Omit<Parameters<typeof replayPart>[2], "secret">,
+  world: World,
+  machine: StateMachine,
+  replay: ArchiveReplay,
 ): Promise<void> {
-  const { to } = how;
-  let isReached = to.index === null && to.timeMs === null;
-  for (const { name, last } of parts) {
-    if (machine.appliedIndex === to.index) break;
-    if (last <= machine.appliedIndex) continue;
-    const part = await openStored(store, name);
-    if (await replayPart(machine, part, { ...how, secret: await secrets.of(part) })) {
-      isReached = true;
-      break;
+  const { archive, group, to, lastIndex, segments } = replay;
+  const warn = (text: string): void => world.complain(`ferrite: ${text}`);
+  const next = async (): Promise<readonly Entry[] | null> =>
+    machine.appliedIndex < lastIndex
+      ? await archive.entriesAfter(group.group, machine.appliedIndex)
+      : null;
+  for (let entries = await next(); entries !== null; entries = await next()) {
+    for (const entry of entries) {
+      if ((timeOf(entry) ?? 0) > (to.timeMs ?? Infinity)) return;
+      if (entry.index <= lastIndex) replayEntry(machine, entry, replayListener(entry, warn));
     }
     await segments.discardUnused(machine.keyspace);
   }
-  const isThere = isReached || machine.appliedIndex === to.index || machine.timeMs === to.timeMs;
-  if (isThere) return;
+  const { appliedIndex: index, timeMs } = machine;
+  if (index === to.index) return;
+  if (index === lastIndex) {
+    const reason = "because slots then changed their owner, and the other shard's log lacks that";
+    return warn(`shard ${group.shardId} is replayed only up to ${timeText(timeMs)}, ${reason}`);
+  }
+  const resumesAt = archive.nextIndex(group.group, index);
+  if (resumesAt !== null) {
+    throw new BackupError(
+      "NOT_REACHED",
+      `the archive lacks entries ${index + 1} to ${resumesAt - 1}: it reaches index ${index}, ` +
+        `${timeText(timeMs)}, which --to-index ${index} restores`,
+    );
+  }
+  if (to.index === null && (to.timeMs ?? 0) <= timeMs) return;
+  if (to.timeMs !== null && to.timeMs <= (await archive.quietUntilMs(group, index))) return;
   throw new BackupError(
     "NOT_REACHED",
-    `the archive ends before that point, at index ${machine.appliedIndex}, ` +
-      `${new Date(machine.timeMs).toISOString()}; use --to-index ${machine.appliedIndex} to ` +
-      "restore up to there",
+    `the archive ends before that point, at index ${index}, ${timeText(timeMs)}; use ` +
+      `--to-index ${index} to restore up to there`,
   );
 }

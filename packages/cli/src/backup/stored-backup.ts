@@ -1,5 +1,6 @@
 /** Opens stored backups. From one file, it finds the key, the files of the other shards, and the segments. */
 import {
+  BackupError,
   openBackup,
   isEncryptedWith,
   type BackupHeader,
@@ -101,4 +102,16 @@ export async function storedHeader(store: BackupStore, name: string): Promise<Ba
   const backup = await openStored(store, name);
   await backup.close();
   return backup.header;
+}
+
+/** Returns null if the file has vanished or is corrupt, because nothing can then be restored from it. */
+export async function headerOf(store: BackupStore, name: string): Promise<BackupHeader | null> {
+  try {
+    return await storedHeader(store, name);
+  } catch (error) {
+    if (error instanceof CliError && error.code === "notFound") return null;
+    if (!(error instanceof BackupError)) throw error;
+    if (error.code === "NEWER") throw new CliError("refused", error.message, { cause: error });
+    return null;
+  }
 }

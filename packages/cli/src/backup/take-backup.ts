@@ -11,7 +11,6 @@ import {
   SnapshotStubs,
   writeBackup,
   type BackupFacts,
-  type BackupHeader,
   type OnLost,
 } from "@ferrite/node/backup";
 import { CliError, badArgument } from "../errors.ts";
@@ -20,6 +19,7 @@ import type { World } from "../world.ts";
 import {
   backupName,
   byAge,
+  endName,
   namedBackups,
   siblingName,
   namedParts,
@@ -28,13 +28,18 @@ import {
 import { withCliErrors } from "./backup-problem.ts";
 import type { BackupLocation } from "./backup-location.ts";
 import { refusePlaintext, type Protection } from "./backup-secret.ts";
-import type { BackupSources } from "./backup-source.ts";
-import type { BackupStore } from "./backup-store.ts";
-import { reportStored, withHeldParts, readHeldBackup, type HeldPart } from "./held-backup.ts";
+import type { BackupStore, StoredFile } from "./backup-store.ts";
+import {
+  reportStored,
+  withHeldParts,
+  readHeldBackup,
+  type HeldPart,
+  type HoldRequest,
+} from "./held-backup.ts";
 import { Losses } from "./losses.ts";
 import { pruneSegments, storeSegments, type AddedSegments } from "./segment-store.ts";
 import { crc32 } from "node:zlib";
-import { storedHeader } from "./stored-backup.ts";
+import { headerOf } from "./stored-backup.ts";
 
 export interface BackupFile {
   /** Null: standard output. */
@@ -150,11 +155,8 @@ function removal(store: BackupStore, name: string): Promise<string> {
   return store.remove(name).then(() => "", note);
 }
 
-export interface BackupRequest extends Protection {
-  readonly sources: BackupSources;
+export interface BackupRequest extends Protection, HoldRequest {
   readonly place: BackupLocation;
-  /** Use the contacted node's local state, even without a leader. */
-  readonly stale: boolean;
   /** Which of the cluster's backups stay in the folder. Null keeps all. */
   readonly retention: Retention | null;
   /** Verify the stored bytes, but do not load the snapshot. */
@@ -257,8 +259,7 @@ async function removeOutdated(
     ({ name }) => store.pathOf(name) !== path,
   );
   const kept = backups.filter((backup) => !outdated.includes(backup));
-  const oldest = Math.min(...kept.map(({ index }) => index));
-  const parts = namedParts(files, cluster).filter(({ last }) => last <= oldest);
+  const parts = await outdatedParts(store, files, kept, heldParts[0]);
   // These include the files of an interrupted backup, but not those of one that began after the newest.
   const otherShards = files.filter((file) => {
     const set = namedBackups([{ ...file, name: siblingName(file.name, 0) ?? "" }]).at(0);
@@ -295,16 +296,35 @@ async function removeOutdated(
   return { removed, removedSegments };
 }
 
-/** Returns null if the file has vanished or is corrupt, because nothing can then be restored from it. */
-async function headerOf(store: BackupStore, name: string): Promise<BackupHeader | null> {
-  try {
-    return await storedHeader(store, name);
-  } catch (error) {
-    if (error instanceof CliError && error.code === "notFound") return null;
-    if (!(error instanceof BackupError)) throw error;
-    if (error.code === "NEWER") throw new CliError("refused", error.message, { cause: error });
-    return null;
+/** The parts of the logs that end before the oldest of the `kept` backups. */
+async function outdatedParts(
+  store: BackupStore,
+  files: readonly StoredFile[],
+  kept: readonly NamedBackup[],
+  { held, shard }: HeldPart,
+): Promise<readonly StoredFile[]> {
+  const cluster = held.clusterId.slice(0, 8);
+  const [oldest] = kept.toSorted((one, other) => one.index - other.index);
+  const outdated: StoredFile[][] = [];
+  for (const [group, parts] of Map.groupBy(namedParts(files, cluster), (part) => part.group)) {
+    const { shardId } = parts[0];
+    const sibling = shardId === 0 ? null : siblingName(oldest.name, shardId);
+    const header = sibling === null ? null : await headerOf(store, sibling);
+    if (shardId === 0 || header?.clusterId.startsWith(group) === true) {
+      outdated.push(parts.filter(({ last }) => last <= (header ?? oldest).index));
+    } else if (
+      shard?.record.map.shards.some(({ clusterId }) => clusterId?.startsWith(group)) !== true
+    ) {
+      // The shard has left the cluster, or has been restored with a new ID.
+      const isOver = ((await headerOf(store, parts.at(-1)!.name))?.createdMs ?? 0) < oldest.timeMs;
+      if (isOver)
+        outdated.push([
+          ...parts,
+          ...files.filter(({ name }) => name === endName(cluster, parts[0])),
+        ]);
+    }
   }
+  return outdated.flat();
 }
 
 function factsOf({ held, state }: HeldPart, version: string): BackupFacts {

@@ -8,6 +8,8 @@ import { Command, InvalidArgumentError } from "commander";
 import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
 import { backupLocation, withSourceOptions, type SourceFlags } from "../backup/backup-location.ts";
 import { Losses } from "../backup/losses.ts";
+import { readPattern } from "../history/history-options.ts";
+import { readTime } from "../terminal/time-option.ts";
 import { keyText } from "../terminal/key-text.ts";
 import { bytesText } from "../terminal/progress-line.ts";
 import type { World, Finish } from "../world.ts";
@@ -44,7 +46,7 @@ serving. The user needs permission to run FERRITE.BACKUP and to read all keys. T
 file to \`dir\`/\`dbfilename\`, make the Redis user its owner, and start Redis. Redis ignores it if \`appendonly yes\` is set.
 
 Of a sharded cluster, the file has every key once, from one consistent snapshot of each shard. --backup takes
-any file of the set, or its folder. It does not replay an archived log.
+any file of the set, or its folder. With --to-time it replays the archived log, which needs as much memory as a node.
 
 The last line of output gives the oldest version that loads the file. --for leaves out what the given server does not
 support. Probabilistic structures (BF, CF, CMS, TOPK, TDIGEST) and the definitions of search indexes are always left out.
@@ -56,12 +58,15 @@ Examples:
   $ ferrite export - | ssh new-server 'cat > /var/lib/redis/dump.rdb'
   $ ferrite export dump.rdb --for 7.0                      for an older Redis
   $ ferrite export dump.rdb --for valkey-9.0               for Valkey
-  $ ferrite export dump.rdb --backup monday.backup         from a backup, without a cluster`;
+  $ ferrite export dump.rdb --backup monday.backup         from a backup, without a cluster
+  $ ferrite export dump.rdb --backup /backups/ --to-time 14:02 --match 'cust:*'`;
 
 interface ExportFlags extends ConnectionFlags, SourceFlags {
   readonly backup?: string;
   readonly for?: RdbTarget;
   readonly users?: string;
+  readonly toTime?: number;
+  readonly match?: Buffer;
   readonly withoutJson?: boolean;
 }
 
@@ -80,6 +85,16 @@ export function exportCommand(world: World, finish: Finish): Command {
         .option(
           "--backup <backup>",
           "export this backup, or a folder's newest one, instead of a running cluster",
+        )
+        .option(
+          "--to-time <time>",
+          "with --backup, replay the folder's archived log up to this time",
+          readTime,
+        )
+        .option(
+          "--match <pattern>",
+          "export only the keys that match this pattern, as in KEYS",
+          readPattern,
         ),
     ),
   )
@@ -91,6 +106,9 @@ export function exportCommand(world: World, finish: Finish): Command {
       }
       if (flags.fromCluster !== undefined && flags.backup === undefined) {
         throw badArgument("--from-cluster needs --backup with a folder");
+      }
+      if (flags.toTime !== undefined && flags.backup === undefined) {
+        throw badArgument("--to-time needs --backup with the folder of an archive");
       }
       if (flags.users === "-") throw badArgument("--users needs the name of a file");
       if (flags.users !== undefined && (flags.for?.version ?? Infinity) < WIDESPREAD_REDIS) {

@@ -2,7 +2,9 @@
 import {
   openBackup,
   openState,
+  OfflineSegments,
   OmissionCounts,
+  snapshotOf,
   snapshotRdbPieces,
   spareMemoryBytes,
   totalSegmentBytes,
@@ -20,6 +22,7 @@ import { readPlace, type SourceFlags } from "../backup/backup-location.ts";
 import { ArchiveSecrets, openShardPart, segmentFolderOf } from "../backup/stored-backup.ts";
 import { BackupSources } from "../backup/backup-source.ts";
 import { withHeldParts } from "../backup/held-backup.ts";
+import { loadRestored, type Restored } from "../backup/restore-source.ts";
 import type { Losses } from "../backup/losses.ts";
 import type { ConnectionFlags } from "../connection/connection-options.ts";
 import { ProgressLine } from "../terminal/progress-line.ts";
@@ -34,6 +37,9 @@ export interface ExportOptions {
   readonly losses: Losses;
   /** The folder for the temporary file. */
   readonly temporary: string;
+  readonly match?: Buffer;
+  /** Unix ms. */
+  readonly toTime?: number;
 }
 
 /** Writes the file to its destination and resolves with its size. */
@@ -68,6 +74,7 @@ export function exportBackup(
   write: WriteFile,
 ): Promise<Exported> {
   return withCliErrors(async () => {
+    if (flags.toTime !== undefined) return await exportArchive(world, path, flags, write);
     const { name, pieces, file } = await readPlace(world, path, flags);
     const backup = await openBackup(name, pieces);
     const { header } = backup;
@@ -91,6 +98,44 @@ export function exportBackup(
   });
 }
 
+/** Restores one shard after the other in memory, and converts a snapshot of it. */
+async function exportArchive(
+  world: World,
+  path: string,
+  flags: SourceFlags & ExportOptions,
+  write: WriteFile,
+): Promise<Exported> {
+  const secrets = new ArchiveSecrets(world, flags);
+  const source = {
+    path,
+    to: { index: null, timeMs: flags.toTime! },
+    flags,
+    onlyVerifies: false,
+    losses: flags.losses,
+  };
+  let segments = new OfflineSegments(flags.temporary);
+  const restore = (shardId: number): Promise<Restored> => {
+    segments.close();
+    segments = new OfflineSegments(flags.temporary);
+    return loadRestored(world, { ...source, shardId, segments }, secrets);
+  };
+  try {
+    let first: Restored | null = await restore(0);
+    const { appliedIndex: index } = first.machine;
+    const states = first.shardIds.map((id) => async (): Promise<BackupState> => {
+      const { machine } = first ?? (await restore(id));
+      first = null;
+      return {
+        snapshot: snapshotOf(machine),
+        readSegment: (segment) => Promise.resolve(segments.readSegment(segment)),
+      };
+    });
+    return await exportState(world, { states, index, totalBytes: null }, flags, write);
+  } finally {
+    segments.close();
+  }
+}
+
 interface State {
   /** Opens one snapshot, or one of each shard. */
   readonly states: readonly (() => BackupState | Promise<BackupState>)[];
@@ -101,7 +146,7 @@ interface State {
 async function exportState(
   world: World,
   { states, index, totalBytes }: State,
-  { target, onOmitted, losses, temporary }: ExportOptions,
+  { target, onOmitted, losses, temporary, match }: ExportOptions,
   write: WriteFile,
 ) {
   using line = new ProgressLine(world.screens.notices);
@@ -140,6 +185,7 @@ async function exportState(
     target,
     facts,
     temporary,
+    match,
     keepsAlive: false,
     freeMemoryBytes: spareMemoryBytes(),
   };

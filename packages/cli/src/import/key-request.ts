@@ -292,15 +292,15 @@ function* streamParts(
   yield ["RESTORE", name, "0", payload, ...(replaces ? ["REPLACE"] : [])];
   if (cut === null) return;
   const { entries, facts, groups } = cut;
-  for (const { id, fields } of entries) yield ["XADD", name, idText(id), ...fields];
+  for (const { id, fields } of entries) yield ["XADD", name, streamIdText(id), ...fields];
   const added = facts.entriesAdded === null ? [] : ["ENTRIESADDED", String(facts.entriesAdded)];
-  yield ["XSETID", name, idText(facts.lastId), ...added];
+  yield ["XSETID", name, streamIdText(facts.lastId), ...added];
   // Redis 6.2 had no entries-read counter, and RESTORE treats that as zero. SETID makes it unknown again.
   for (const group of groups.filter(({ entriesRead }) => entriesRead === null)) {
-    yield ["XGROUP", "SETID", name, group.name, idText(group.lastId)];
+    yield ["XGROUP", "SETID", name, group.name, streamIdText(group.lastId)];
   }
 }
 
-function idText(id: Buffer): string {
+export function streamIdText(id: Buffer): string {
   return `${id.readBigUInt64BE(0)}-${id.readBigUInt64BE(8)}`;
 }

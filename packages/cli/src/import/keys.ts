@@ -58,7 +58,7 @@ export function takeKeys(ids: Map<string, unknown>, countMax: number): readonly 
   return keys;
 }
 
-function keyOfId(id: string): DatabaseKey {
+export function keyOfId(id: string): DatabaseKey {
   const space = id.indexOf(" ");
   return { database: Number(id.slice(0, space)), name: id.slice(space + 1) };
 }

@@ -126,10 +126,7 @@ WantedBy=multi-user.target
 `;
 }
 
-/** A sharded cluster has no common log to archive, so it is backed up more often instead. */
 export function backupUnit(plan: ClusterPlan, { address, region }: Machine): string {
-  const isSharded = plan.machines.some(({ shard }) => shard !== 0);
-  const schedule = isSharded ? "--every 6h --keep 28" : "--archive --every 1d --keep 7";
   const isMounted = plan.backups.startsWith("/") && plan.backups !== BACKUPS_DEFAULT;
   return `[Unit]
 Description=Ferrite backups
@@ -142,7 +139,7 @@ Group=ferrite
 WorkingDirectory=/etc/ferrite
 # For S3, put the AWS variables into this file.
 EnvironmentFile=-/etc/ferrite/backup.env
-ExecStart=ferrite backup ${plan.backups}/${region}/ ${schedule} --key-file backup.key --host ${address} --cacert ca.pem --cert backup-cert.pem --key backup-key.pem --user backup --login-password-file backup.password
+ExecStart=ferrite backup ${plan.backups}/${region}/ --archive --every 1d --keep 7 --key-file backup.key --host ${address} --cacert ca.pem --cert backup-cert.pem --key backup-key.pem --user backup --login-password-file backup.password
 Restart=always
 RestartSec=5
 ${isMounted ? `ReadWritePaths=${plan.backups}` : "StateDirectory=ferrite-backups\nStateDirectoryMode=0700"}

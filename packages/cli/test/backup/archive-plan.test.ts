@@ -18,7 +18,7 @@ function contents(text: string): ArchiveContents {
     return last === undefined ? backupName(CLUSTER, first, 0) : partName(CLUSTER, first, last);
   });
   const foreign = [backupName(OTHER, 999, 0), partName(OTHER, 1, 999)];
-  return new ArchiveContents(
+  return ArchiveContents.ofFirstShard(
     [...names, ...foreign].map((name) => ({ name, sizeBytes: 1 })),
     CLUSTER,
   );
@@ -53,7 +53,7 @@ it.each([
 );
 
 describe("The backups that the log archiver takes", () => {
-  const take = vi.fn<() => Promise<{ index: number }>>();
+  const take = vi.fn<() => Promise<{ clusterId: string; index: number }[]>>();
   let backups: ArchiveBackups;
   beforeEach(() => {
     vi.useFakeTimers({ toFake: ["Date"], now: 0 });
@@ -76,26 +76,28 @@ describe("The backups that the log archiver takes", () => {
   }
 
   it("are repeated until one of them is at or beyond the requested log index", async () => {
-    take.mockResolvedValueOnce({ index: 4 }).mockResolvedValue({ index: 5 });
-    backups.need(5);
+    take
+      .mockResolvedValueOnce([{ clusterId: CLUSTER, index: 4 }])
+      .mockResolvedValue([{ clusterId: CLUSTER, index: 5 }]);
+    backups.need(CLUSTER, 5);
     expect(await begunWithin(10)).toEqual([0, 2]);
   });
 
   it("are not taken once the request for a backup is withdrawn", async () => {
-    backups.need(5000);
-    backups.need(null);
+    backups.need(CLUSTER, 5000);
+    backups.need(CLUSTER, null);
     expect(await begunWithin(10)).toEqual([]);
   });
 
   it("are retried after a failure with exponential backoff, capped at one minute", async () => {
     take.mockRejectedValue(new CliError("refused", "the store is away"));
-    backups.need(5);
+    backups.need(CLUSTER, 5);
     expect(await begunWithin(200)).toEqual([0, 2, 6, 14, 30, 62, 122, 182]);
   });
 
   it("are not retried after an unexpected error, which is rethrown to the archiver", async () => {
     take.mockRejectedValue(new TypeError("a defect"));
-    backups.need(5);
+    backups.need(CLUSTER, 5);
     await backups.look();
     await vi.waitFor(() => expect(backups.look()).rejects.toThrow("a defect"));
   });

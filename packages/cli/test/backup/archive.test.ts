@@ -74,6 +74,10 @@ function backups(): readonly string[] {
   return readdirSync(target).filter((name) => name.endsWith(".backup"));
 }
 
+function logFiles(): number {
+  return readdirSync(join(node.directory, "data")).filter((name) => name.endsWith(".log")).length;
+}
+
 function parts(): readonly string[] {
   return existsSync(target) ? readdirSync(target).filter((name) => name.endsWith(".part")) : [];
 }
@@ -185,9 +189,31 @@ it("restore requires --from-cluster if the folder holds backups of several clust
   for (const path of older) rmSync(path);
 });
 
-it("the archiver takes a new backup when the node has discarded Raft log entries that are not archived yet", async () => {
+/** Writes more than the node's log cache and several of its log files hold, and takes a snapshot. */
+async function outgrowLogCache(): Promise<void> {
   const value = "v".repeat(64 * 1024);
-  for (let count = 0; count < 48; count++) await askNode(node.port, ["SET", "large", value]);
+  for (let count = 0; count < 96; count++) await askNode(node.port, ["SET", "large", value]);
+  await askNode(node.port, ["SAVE"]);
+}
+
+it("a restarted archiver catches up from the node's disk, without a gap or a new backup", async () => {
+  await outgrowLogCache();
+  const again = archive();
+  await archived();
+  expect(await again.stop()).toBe(0);
+  expect(again.world.output + again.world.errors).toBe("");
+});
+
+it("the archiver takes a new backup when the node has discarded Raft log entries that are not archived yet", async () => {
+  await outgrowLogCache();
+  // The node keeps the log only for the archiver that has reported last.
+  const own = target;
+  target = join(folder, "other");
+  const other = archive();
+  await vi.waitFor(() => expect(other.world.output).toContain("keys and 1 users"), SOON);
+  expect(await other.stop()).toBe(0);
+  target = own;
+  await vi.waitFor(() => expect(logFiles()).toBeLessThan(4), SOON);
   await askNode(node.port, ["SET", "a", "5"]);
   const third = archive();
   await vi.waitFor(() => expect(third.world.output).toContain("keys and 1 users"), SOON);

@@ -132,7 +132,7 @@ describe("ferrite init", () => {
     );
     expect(configOf("d")).toMatchObject({ shardId: 1, expectedMembers: ["d", "e"] });
     expect(read("d/seeds")).toBe("10.0.0.5:16379 # e\n10.1.0.1:16379 # w\n");
-    expect(read("c/ferrite-backup.service")).toContain("s3://bucket/shop/main/ --every 6h");
+    expect(read("c/ferrite-backup.service")).toContain("s3://bucket/shop/main/ --archive");
     expect(output).toContain("scp -r c ");
     expect(output).toContain(
       "ferrite shard add 1 d e\n  ferrite member add w --learner --host d\n  ferrite shard rebalance",

@@ -60,14 +60,21 @@ export class ChannelWriter extends Requester {
     return replies;
   }
 
-  /** Builds a large value under a hidden name, and then replaces the key in one step. @throws CliError */
-  async replaceInParts(key: Writable): Promise<void> {
+  /** Builds a large value under a hidden name. Returns the commands that replace the key with it. @throws CliError */
+  async buildHidden(key: Writable): Promise<readonly Request[]> {
     const { name, expireAtMs } = key;
     const hidden = hiddenKeyBeside(name);
     const parts = new ChannelWriter(this.#channel, this.#database, hidden);
     await writeInParts(parts, { ...key, expireAtMs: null }, { mayBeThere: false });
-    const expiry = expireAtMs === null ? ["PERSIST", name] : ["PEXPIREAT", name, `${expireAtMs}`];
-    const writes = [["RENAME", hidden, name], expiry].map((words) => this.#writeOf(words, 0, 0));
+    const expiry =
+      expireAtMs === null ? ["PERSIST", hidden] : ["PEXPIREAT", hidden, `${expireAtMs}`];
+    return [expiry, ["RENAME", hidden, name]];
+  }
+
+  /** Builds a large value, and then replaces the key in one step. @throws CliError */
+  async replaceInParts(key: Writable): Promise<void> {
+    const { name } = key;
+    const writes = (await this.buildHidden(key)).map((words) => this.#writeOf(words, 0, 0));
     await this.#channel.apply(writes, {
       refused(_, text) {
         throw refusedKey(name, new RespError(text));
@@ -119,6 +126,8 @@ export interface Write {
   readonly key: Uint8Array;
   /** Adjacent writes with the same number are applied atomically. */
   readonly unit: number;
+  /** The arguments of FERRITE.IMPORT IF. The write is skipped without an error unless that holds. */
+  readonly condition?: readonly Word[] | undefined;
 }
 
 export interface WriteHooks<W> {
@@ -131,14 +140,17 @@ export class ImportChannel {
   readonly cluster: DatabaseSessions;
   /** Rejects if the import could not be kept alive. */
   readonly failure: Promise<never>;
-  readonly #id = randomUUID();
+  readonly #id: string;
+  readonly #opening: "BEGIN" | "UNDO";
   readonly #begun = new Map<Requester, Promise<unknown>>();
   readonly #freeLanes = Array.from({ length: LANES }, (_, lane) => lane);
   readonly #laneWaiters: ((lane: number) => void)[] = [];
   readonly #closed = new AbortController();
   #sequence = 0;
 
-  private constructor(cluster: DatabaseSessions) {
+  private constructor(cluster: DatabaseSessions, undoId: string | undefined) {
+    this.#id = undoId ?? randomUUID();
+    this.#opening = undoId === undefined ? "BEGIN" : "UNDO";
     this.cluster = cluster;
     this.failure = this.#keepAlive();
     // Every later write fails in the same way, so a caller need not wait for this.
@@ -146,8 +158,11 @@ export class ImportChannel {
   }
 
   /** The caller must close the result. @throws CliError */
-  static async open(cluster: DatabaseSessions): Promise<ImportChannel> {
-    const channel = new ImportChannel(cluster);
+  static async open(
+    cluster: DatabaseSessions,
+    { undoId }: { readonly undoId?: string } = {},
+  ): Promise<ImportChannel> {
+    const channel = new ImportChannel(cluster, undoId);
     try {
       await channel.#renew();
       return channel;
@@ -292,7 +307,7 @@ export class ImportChannel {
   }
 
   async #begin(shard: Requester): Promise<void> {
-    const [reply] = await shard.ask([["FERRITE.IMPORT", "BEGIN", this.#id]]);
+    const [reply] = await shard.ask([["FERRITE.IMPORT", this.#opening, this.#id]]);
     if (reply instanceof RespError) throw refused(reply);
   }
 }
@@ -322,7 +337,7 @@ function* requestsOf<W extends Write>(writes: readonly W[]): Generator<readonly 
   if (first < writes.length) yield writes.slice(first);
 }
 
-/** `positions` has the write of each command of the request, or null for a SELECT. */
+/** `positions` has the write of each command of the request, or null for a SELECT or a condition. */
 function encodeWrites<W extends Write>(
   writes: readonly W[],
 ): { words: readonly Word[]; positions: readonly (W | null)[] } {
@@ -333,6 +348,10 @@ function encodeWrites<W extends Write>(
     if (write.database !== database) {
       ({ database } = write);
       words.push("2", "SELECT", String(database));
+      positions.push(null);
+    }
+    if (write.condition !== undefined) {
+      words.push(String(2 + write.condition.length), "FERRITE.IMPORT", "IF", ...write.condition);
       positions.push(null);
     }
     words.push(String(write.words.length));

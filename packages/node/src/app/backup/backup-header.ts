@@ -52,6 +52,13 @@ const segmentsSchema = z.object({
   isInline: z.boolean(),
 });
 
+const founderSchema = z.object({
+  id: z.uuid(),
+  name: z.string(),
+  peerAddress: z.string(),
+  clientAddress: z.string(),
+});
+
 export type BackupHeader = Validated<typeof headerSchema>;
 const headerSchema = z.object({
   /**
@@ -90,6 +97,8 @@ const headerSchema = z.object({
   isEncryptedAtRest: z.boolean().optional(),
   /** Absent for an unsharded cluster. */
   shard: shardSchema.optional(),
+  /** In a part of the log that begins at index 1, the members with which the group was formed. Such a part needs no backup. */
+  founders: z.array(founderSchema).optional(),
   compression: z.enum(["zstd", "gzip", "none"]),
   /**
    * If set, each frame holds this many bytes of the body and is compressed alone, so a corrupt frame leaves the others

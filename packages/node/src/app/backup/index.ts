@@ -14,6 +14,7 @@ export {
   type BackupState,
   type StoredSegment,
 } from "./backup-segments.ts";
+export { Spool } from "../export/spool.ts";
 export { OfflineSegments } from "./offline-segments.ts";
 export { salvageSegments } from "./salvage.ts";
 export type { LostKey, OnLost } from "../export/lost-values.ts";
@@ -26,19 +27,24 @@ export {
   type ReadSegment,
 } from "../export/segment-reading.ts";
 export { BackupError } from "../export/errors.ts";
+export { checkEmpty, createCluster, loadBackup, loadSnapshot } from "./restore-backup.ts";
+export { entriesOf, logPartFacts, readPart, replayEntry, timeOf } from "./archived-log.ts";
+export type { Entry } from "@ferrite/raft";
+export type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 export {
-  logPartFacts,
-  replayPart,
-  checkEmpty,
-  createCluster,
-  loadBackup,
-  type RestorePoint,
-} from "./restore-backup.ts";
+  CHANGED_KEYS_MAX,
+  RecordedState,
+  tooManyKeys,
+  type HistoryListener,
+  type PastRequest,
+  type PastValue,
+} from "./history.ts";
+export { collectGarbage } from "../../platform/os/full-gc.ts";
 export type { CommandPosition, LogRest } from "./survivor.ts";
 export { Recovery } from "./recover-survivor.ts";
-export { ScratchState } from "./loaded-state.ts";
+export { foundedState, replayListener, ScratchState, snapshotOf } from "./loaded-state.ts";
 export { keyCountProblem, SnapshotCheck, SnapshotStubs, type KeyStub } from "./snapshot-check.ts";
-export { shardSetProblem } from "./shard-set.ts";
+export { consistentEnds, LoggedMoves, shardSetProblem } from "./shard-set.ts";
 export {
   readColdFacts,
   readShardFacts,

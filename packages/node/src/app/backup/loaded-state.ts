@@ -16,6 +16,12 @@ import { OverBudget } from "../../engine/commands/views/budget-view.ts";
 import { FEATURE_LEVEL_MAX } from "../../engine/feature-level.ts";
 import { Decoder, LOG_LIMITS } from "../../engine/resp/decoder.ts";
 import { RespReply } from "../../engine/resp/encoder.ts";
+import { encodeHeader } from "../../engine/state-machine/snapshot-format.ts";
+import {
+  SLICE_BYTES,
+  SLICE_SLOTS,
+  SliceBytes,
+} from "../../cluster/replica/snapshots/snapshot-taker.ts";
 import { ApplyContext } from "../../engine/state-machine/apply-context.ts";
 
 /** An error message may quote client data. */
@@ -59,6 +65,27 @@ export function emptyState(
     access: accessPorts(table),
     coldValues,
   });
+}
+
+/** The state of a group before its first entry. */
+export function foundedState(
+  clusterId: string,
+  founders: readonly Member[],
+  coldValues: ColdValues,
+): StateMachine {
+  const configuration = { ...NO_MEMBERS, voters: founders.map(({ id }) => id) };
+  return emptyState(clusterId, configuration, founders, coldValues);
+}
+
+/** A snapshot of the state, which must not change while it is read. */
+export async function* snapshotOf(machine: StateMachine): AsyncGenerator<Buffer> {
+  const walk = machine.keyspace.beginSnapshot();
+  yield encodeHeader(machine.header());
+  const slice = new SliceBytes(2 * SLICE_BYTES);
+  for (let isDone = false; !isDone;) {
+    isDone = walk.step(slice, { slots: SLICE_SLOTS, bytes: SLICE_BYTES });
+    if (isDone || slice.length >= SLICE_BYTES) yield slice.take();
+  }
 }
 
 /** The segments that a snapshot of this state would name. */

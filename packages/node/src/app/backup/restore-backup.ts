@@ -1,15 +1,8 @@
-/** Restores a backup, and the archived log after it, as the data directory of a new cluster. */
+/** Restores a backup as the data directory of a new cluster. */
 import { rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename } from "node:path";
-import {
-  lockDataDirectory,
-  NodeFileSystem,
-  decodeEntries,
-  KeyspaceError,
-  segmentsOf,
-  type ColdSegment,
-} from "@ferrite/storage";
+import { lockDataDirectory, NodeFileSystem, segmentsOf, type ColdSegment } from "@ferrite/storage";
 import type { Logger } from "pino";
 import type { NodeConfig } from "../../config/node-config.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
@@ -25,13 +18,11 @@ import {
 import { holdsValue, isIntact, readSegments } from "../export/segment-reading.ts";
 import { Spool, spoolingOf } from "../export/spool.ts";
 import { readRecords } from "../export/state-head.ts";
-import { openState, type SegmentFolder } from "./backup-segments.ts";
-import { emptyState, replay, type Warn } from "./loaded-state.ts";
+import type { BackupHeader } from "./backup-header.ts";
+import { openState, type BackupState, type SegmentFolder } from "./backup-segments.ts";
+import { emptyState } from "./loaded-state.ts";
 import { writeNewCluster, type NewCluster } from "./new-cluster.ts";
 import type { OfflineSegments } from "./offline-segments.ts";
-import { EntryKind, type Index, type Entry, type Term } from "@ferrite/raft";
-import { ReplicaError } from "../../engine/state-machine/errors.ts";
-import { BatchReader } from "../../engine/state-machine/batch.ts";
 
 /** Entries that an empty data directory may contain. */
 const NOT_OURS: ReadonlySet<string> = new Set(["lost+found", "lock"]);
@@ -63,13 +54,18 @@ export interface ColdLoading {
 export async function loadBackup(
   backup: OpenBackup,
   secret: string | null,
-  { folder, segments, onLost = refuseLost, onInvalid, onProblem }: ColdLoading = {
-    folder: null,
-    segments: null,
-  },
+  loading: ColdLoading = { folder: null, segments: null },
 ): Promise<StateMachine> {
-  const { header } = backup;
-  const { snapshot, readSegment } = await openState(backup, secret, folder, onProblem);
+  const state = await openState(backup, secret, loading.folder, loading.onProblem);
+  return loadSnapshot(backup.header, state, loading);
+}
+
+/** Like `loadBackup`, for a snapshot from any source. */
+export async function loadSnapshot(
+  header: Pick<BackupHeader, "clusterId" | "index" | "term" | "configuration">,
+  { snapshot, readSegment }: BackupState,
+  { segments, onLost = refuseLost, onInvalid }: Omit<ColdLoading, "folder">,
+): Promise<StateMachine> {
   using spool = new Spool(tmpdir());
   const machine = emptyState(header.clusterId, header.configuration, [], segments ?? spool);
   const { keyspace } = machine;
@@ -137,95 +133,4 @@ export async function createCluster(
   } finally {
     lock.release();
   }
-}
-
-// Point-in-time recovery: replays the archived log on a restored state, up to a time or an index.
-
-/** If both fields are null, the entire archive is replayed. */
-export interface RestorePoint {
-  /** The last entry to apply. */
-  readonly index: Index | null;
-  /** Later writes are omitted. In Unix ms. */
-  readonly timeMs: number | null;
-}
-
-interface ReplayOptions {
-  readonly secret: string | null;
-  readonly clusterId: string;
-  readonly to: RestorePoint;
-  readonly warn?: Warn;
-}
-
-/**
- * Applies one archived part. Returns true if the restore point was reached. @throws BackupError FOREIGN, or NOT_REACHED
- * if entries are missing before this part
- */
-export async function replayPart(
-  machine: StateMachine,
-  part: OpenBackup,
-  { secret, clusterId, to, warn = (text) => process.emitWarning(text) }: ReplayOptions,
-): Promise<boolean> {
-  const { header, name } = part;
-  if (header.kind !== "log" || header.clusterId !== clusterId) {
-    throw new BackupError("FOREIGN", `${name} is not a part of the log of cluster ${clusterId}`);
-  }
-  if (header.firstIndex > machine.appliedIndex + 1) {
-    throw new BackupError(
-      "NOT_REACHED",
-      `the archive lacks entries ${machine.appliedIndex + 1} to ${header.firstIndex - 1}: it ` +
-        `reaches index ${machine.appliedIndex}, ${new Date(machine.timeMs).toISOString()}, which ` +
-        `--to-index ${machine.appliedIndex} restores`,
-    );
-  }
-  const pieces = await Array.fromAsync(part.body(secret));
-  for (const entry of entriesOf(Buffer.concat(pieces), header.firstIndex, name)) {
-    if (to.index !== null && entry.index > to.index) return true;
-    if (to.timeMs !== null && (timeOf(entry) ?? 0) > to.timeMs) return true;
-    try {
-      replay(machine, [entry], warn);
-    } catch (error) {
-      const cause = error instanceof ReplicaError ? error.cause : error;
-      if (!(cause instanceof KeyspaceError) || cause.code !== "COLD_UNREADABLE") throw error;
-      const text =
-        `entry ${entry.index} of the archive cannot be replayed, because ${cause.message}: use ` +
-        `--to-index ${entry.index - 1}, or name an older backup and the --to-index to reach`;
-      throw new BackupError("NOT_REACHED", text, { cause: error });
-    }
-  }
-  return to.index !== null && machine.appliedIndex >= to.index;
-}
-
-export interface LogPartFacts {
-  readonly count: number;
-  readonly lastTerm: Term;
-  /** Unix ms of the oldest and the newest write, or null if the part has none. */
-  readonly times: { readonly first: number; readonly last: number } | null;
-}
-
-/**
- * Summarizes a part of the committed log, which is archived as a backup of kind "log". `bytes` are the consecutive
- * entries that FERRITE.BACKUP LOG returns. @throws BackupError DAMAGED
- */
-export function logPartFacts(bytes: Buffer, firstIndex: Index): LogPartFacts {
-  const entries = entriesOf(bytes, firstIndex, "what the node sent");
-  const times = entries.map(timeOf).filter((timeMs) => timeMs !== null);
-  return {
-    count: entries.length,
-    lastTerm: entries.at(-1)?.term ?? 0,
-    times: times.length === 0 ? null : { first: Math.min(...times), last: Math.max(...times) },
-  };
-}
-
-/** @throws BackupError DAMAGED */
-function entriesOf(bytes: Buffer, firstIndex: Index, name: string): readonly Entry[] {
-  const entries = decodeEntries(bytes, firstIndex);
-  if (entries !== null) return entries;
-  throw new BackupError("DAMAGED", `${name} is corrupt: it does not hold whole entries of a log`);
-}
-
-const reader = new BatchReader();
-
-/** The leader's timestamp in the entry, or null if it has none. */
-function timeOf({ kind, data }: Entry): number | null {
-  return kind === EntryKind.Normal && reader.open(data) ? reader.timeMs : null;
 }

@@ -13,6 +13,7 @@ import {
   type EntryRef,
   type SnapshotRecord,
 } from "@ferrite/storage";
+import { Glob } from "@ferrite/acl";
 import { crc32 } from "node:zlib";
 import { ShardState } from "../../engine/shards/shard-state.ts";
 import {
@@ -53,13 +54,15 @@ export interface KeyReading {
   readonly temporary: string;
   /** See `spoolingOf`. */
   readonly residentBytesMax?: number;
+  /** Only the keys that match this pattern are visited. */
+  readonly match?: Uint8Array | undefined;
 }
 
 /** For a shard, visits only the keys in its own slots. @throws BackupError, or KeyspaceError if the snapshot is truncated or corrupt */
 export function readStateKeys(
   source: StateSource,
   visitor: KeyVisitor,
-  { temporary, residentBytesMax }: KeyReading,
+  { temporary, residentBytesMax, match }: KeyReading,
 ): void {
   const { header, pieces } = splitHeader(source.snapshot);
   visitor.onHeader(header);
@@ -69,18 +72,21 @@ export function readStateKeys(
   keyspace.cold.segments.restore(header.cold ?? null);
   const slots = new ShardState();
   slots.restore(header.shard ?? null);
+  const glob = match && new Glob(match, { countsLooks: false });
+  const isWanted = (buffer: Uint8Array, start: number, end: number): boolean =>
+    !slots.hides(buffer, start, end) && (glob?.matches(buffer, start, end) ?? true);
 
   const isVisible = (ref: EntryRef): boolean => {
     const start = keyspace.keyStart(ref);
     return (
       keyspace.databaseOf(ref) < DATABASES &&
-      !slots.hides(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref))
+      isWanted(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref))
     );
   };
   const records = keyspace.restore({
     ...spoolingOf(keyspace, residentBytesMax),
     takeString(record) {
-      if (!slots.hides(record.buffer, record.keyStart, record.keyEnd)) visitor.onString(record);
+      if (isWanted(record.buffer, record.keyStart, record.keyEnd)) visitor.onString(record);
     },
     takeKey(ref) {
       if (!isVisible(ref)) return true;

@@ -1,7 +1,13 @@
 import { Keyspace } from "@ferrite/storage";
 import { expect, it } from "vitest";
 import { snapshotOf } from "../../../../storage/test/keyspace/snapshot-taking.ts";
-import { shardSetProblem } from "../../../src/app/backup/shard-set.ts";
+import { consistentEnds, LoggedMoves, shardSetProblem } from "../../../src/app/backup/shard-set.ts";
+import { BatchBuilder, BatchKind, NO_ORIGIN } from "../../../src/engine/state-machine/batch.ts";
+import {
+  encodeShardWrite,
+  type ShardWrite,
+} from "../../../src/engine/state-machine/shards/shard-writes.ts";
+import { EntryKind } from "@ferrite/raft";
 import type { ShardFacts } from "../../../src/app/export/state-head.ts";
 import { readKeys } from "../export/read-keys.ts";
 import type { ShardRecord } from "../../../src/engine/shards/shard-state.ts";
@@ -68,3 +74,51 @@ it("An export skips keys that have moved to another shard but are not deleted fr
   expect(own.length).toBeLessThan(names.length);
   expect(read.toSorted()).toEqual(own.toSorted());
 });
+
+/** A log with one write of a move in each entry, from index 1. */
+function logOf(...writes: readonly ShardWrite[]): LoggedMoves {
+  const moves = new LoggedMoves();
+  for (const [at, write] of writes.entries()) {
+    const builder = new BatchBuilder(BatchKind.Commands);
+    const record = encodeShardWrite(write);
+    builder.add(record, 0, record.length, 0);
+    moves.add({ index: at + 1, term: 1, kind: EntryKind.Normal, data: builder.seal(NO_ORIGIN) });
+  }
+  return moves;
+}
+
+const begin = (moveId: number): ShardWrite => ({ kind: "begin", moveId });
+const give = (attempt: number): ShardWrite => ({ kind: "give", attempt, keyCount: 0 });
+const own = (moveId: number, attempt: number): ShardWrite => ({
+  kind: "own",
+  moveId,
+  attempt,
+  timeMs: 0,
+  changeCount: 0,
+});
+
+it.each([
+  ["both logs have a handover", [[begin(1), give(1)], [own(1, 1)]], [Infinity, Infinity]],
+  ["only the source has it", [[begin(1), give(1)], []], [1, Infinity]],
+  ["only the target has it", [[begin(1)], [own(1, 1)]], [Infinity, 0]],
+  [
+    "the attempt was aborted",
+    [[begin(1), { kind: "abort", attempt: 1 }, give(1)], []],
+    [Infinity, Infinity],
+  ],
+  [
+    "the move began again",
+    [[begin(1), give(1), begin(1), give(3)], [own(1, 3)]],
+    [Infinity, Infinity],
+  ],
+  [
+    "one cut removes another handover",
+    [[begin(1), give(1), own(2, 1)], [], [begin(2), give(1)]],
+    [1, Infinity, 1],
+  ],
+] as const)(
+  "the logs of shards are replayed only as far as every slot has one owner: %s",
+  (_, logs, ends) => {
+    expect(consistentEnds(logs.map((writes) => logOf(...writes)))).toEqual(ends);
+  },
+);
