@@ -12,6 +12,7 @@ import {
   type RunLimits,
 } from "@ferrite/storage";
 import { withDatabase } from "../../../engine/commands/arguments/database.ts";
+import { BEFORE_EXPIRY_MS } from "../../../engine/commands/import.ts";
 import { BACKLOG_RANK, copyKey, type Candidate, type NamedKey } from "./candidates.ts";
 
 /** The keys that one round scans, and the leaves that it walks in large collections. Each is about a millisecond of work at most. */
@@ -37,6 +38,12 @@ export interface SpillDraw {
   /** Longer values and pages do not fit the quota. */
   readonly valueBytesMax: number;
   readonly nowMs: number;
+  /** An import runs, whose unfinished values count as expired but must move to disk too. */
+  readonly keepsExpired?: boolean;
+}
+
+function expiryTimeOf({ nowMs, keepsExpired }: SpillDraw): number {
+  return keepsExpired === true ? BEFORE_EXPIRY_MS : nowMs;
 }
 
 type Walk = NamedKey & typeof NEW_WALK;
@@ -116,7 +123,7 @@ export class SpillCandidates {
       }
     };
     while (this.#cursor !== null && scanned < SCANNED_KEYS && this.#walks.size < WALKS_MAX) {
-      this.#cursor = keyspace.scanAll(this.#cursor, STEP_KEYS, draw.nowMs, visit) || null;
+      this.#cursor = keyspace.scanAll(this.#cursor, STEP_KEYS, expiryTimeOf(draw), visit) || null;
       scanned += STEP_KEYS;
       if (this.#isSampled(draw)) return;
     }
@@ -137,7 +144,7 @@ export class SpillCandidates {
       const [[name, walk]] = walks;
       const { key, database } = walk;
       const ref = withDatabase(keyspace, database, () =>
-        keyspace.find(key, 0, key.length, draw.nowMs),
+        keyspace.find(key, 0, key.length, expiryTimeOf(draw)),
       );
       if (ref === 0) {
         walks.delete(name);
