@@ -193,7 +193,7 @@ export function takeBackup(world: World, request: BackupRequest): Promise<TakenB
     const files = await withCliErrors(() => writeParts(world, { ...request, losses }, parts));
     losses.report(
       world,
-      `the backup has all other data, ${NOT_COUNTED}. Delete or overwrite the lost keys`,
+      `the backup has all other data, ${NOT_COUNTED}. FERRITE.DROPLOST KEY removes what a key has lost`,
     );
     const isGood = losses.count === 0;
     const removed =

@@ -66,7 +66,7 @@ export function keyFilter({ db, match }: FilterFlags, key?: Buffer): HistoryList
   return (database, buffer, start, end) =>
     (db ?? database) === database &&
     (key === undefined || (key.length === end - start && key.compare(buffer, start, end) === 0)) &&
-    (glob?.matches(buffer, start, end) ?? true);
+    (glob === undefined || glob.matchesAll || glob.matches(buffer, start, end));
 }
 
 export interface RequestId {

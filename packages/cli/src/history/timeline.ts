@@ -85,6 +85,7 @@ async function openArchive(
     throw badArgument(`--archive needs the folder of the backups, and ${path} is not a folder`);
   const files = await place.store.list();
   const backups = namedBackups(files);
+  if (files.length === 0) throw new CliError("notFound", `${path} is empty or does not exist`);
   if (liveCluster !== null && backups.every(({ cluster }) => cluster !== liveCluster)) {
     const text = `${path} contains no backup of the running cluster, ${liveCluster}`;
     throw new CliError(
@@ -123,6 +124,8 @@ export class ReplayedGroup {
   segments: OfflineSegments = new OfflineSegments(tmpdir());
   /** In reverse order. */
   entries: Entry[] = [];
+  /** The index at which its replay began. */
+  baseIndex = 0;
   /** The end of the running group's log, as last asked. */
   liveIndex = 0;
 
@@ -146,6 +149,8 @@ export class Replay {
   readonly losses: Losses = new Losses();
   /** Every write after this time is replayed, apart from the gaps. */
   startMs: number = -Infinity;
+  /** The time of the cluster's first write, if the replay has begun before it. */
+  foundedMs: number = -Infinity;
   /** The logs have every write up to this time. */
   endMs = 0;
   readonly progress: ProgressLine;
@@ -229,6 +234,7 @@ export class Replay {
         continue;
       }
       const group = new ReplayedGroup(name);
+      group.baseIndex = base.index;
       this.groups.push(group);
       await this.#load(group, base);
       if (base.index > 0) this.startMs = Math.max(this.startMs, group.state.machine.timeMs);
@@ -277,6 +283,8 @@ export class Replay {
       if (entries === null && after < group.liveIndex)
         entries = (await live?.entriesAfter(after)) ?? null;
       if (entries !== null) {
+        if (shardId === 0 && timeMs === 0)
+          this.foundedMs = entries.map(timeOf).find(Boolean) ?? -Infinity;
         group.entries = entries.toReversed();
         return true;
       }

@@ -161,6 +161,11 @@ export class UndoPlan {
     });
     await replay.run(untilMs);
     requireComplete(this.#timeline, replay, sinceMs, untilMs);
+    // Such a time is a typing error, which would delete every matching key.
+    if (selection.onlyDeletions && sinceMs < replay.foundedMs) {
+      const text = `the cluster was founded at ${timeText(replay.foundedMs)}, after ${timeText(sinceMs)}`;
+      throw badArgument(text);
+    }
     return selection;
   }
 
@@ -170,18 +175,18 @@ export class UndoPlan {
       throw badArgument(
         `in a sharded cluster, a request begins with its shard, such as 0:${idText(id)}`,
       );
-    const found: (readonly [PastRequest, ReplayedGroup])[] = [];
+    const ofEntry: (readonly [PastRequest, ReplayedGroup])[] = [];
     using replay = new Replay(timeline, {
       sinceMs: 0,
       only: { shardId: id.shardId ?? 0, index: id.index },
       selects: keyFilter(this.#flags),
       onRequest: (request, group) => {
-        if (request.index === id.index && (id.number ?? request.number) === request.number)
-          found.push([request, group]);
+        if (request.index === id.index) ofEntry.push([request, group]);
       },
     });
     await replay.run();
-    if (found.length !== 1) throw this.#notOne(id, found, replay);
+    const found = ofEntry.filter(([{ number }]) => (id.number ?? number) === number);
+    if (found.length !== 1) throw this.#notOne(id, ofEntry, replay);
     const [[request, group]] = found;
     const { importId, index, number, timeMs } = request;
     const undone = readUndoId(importId);
@@ -194,7 +199,6 @@ export class UndoPlan {
       return { ...whole, sinceMs: timeMs, isSelected };
     }
     // An undo consists of many requests, in all shards.
-    found.length = 0;
     replay[Symbol.dispose]();
     return await this.#find({
       ...whole,
@@ -209,25 +213,22 @@ export class UndoPlan {
     replay: Replay,
   ): CliError {
     const timeline = this.#timeline;
-    if (found.length > 1) {
-      const ids = found.map(
+    if (found.length > 0) {
+      const [first] = found.map(
         ([request, group]) => requestRow(request, group, timeline.isSharded).id,
       );
       return badArgument(
-        `entry ${id.index} has ${ids.length} requests; name one, such as ${ids[0]}`,
+        `name one request of entry ${id.index} that has changed keys, such as ${first}`,
       );
     }
-    const start =
-      replay.startMs === -Infinity ? "" : `, which begins after ${timeText(replay.startMs)}`;
-    const advice =
-      timeline.archive === null && start !== ""
-        ? "; an archive (--archive) reaches further back"
-        : "";
     const gaps = replay.gaps.map((gap) => `; ${gapText(gap, timeline.isSharded)}`).join("");
-    return new CliError(
-      "notFound",
-      `no request ${idText(id)} has changed a selected key in the history${start}${advice}${gaps}`,
-    );
+    if (id.index > (replay.groups.at(0)?.baseIndex ?? 0)) {
+      const keys = (this.#flags.match ?? this.#flags.db) === undefined ? "a key" : "a selected key";
+      return new CliError("notFound", `no request ${idText(id)} has changed ${keys}${gaps}`);
+    }
+    const advice = timeline.archive === null ? "; an archive (--archive) reaches further back" : "";
+    const text = `the history begins after request ${idText(id)}, at ${timeText(replay.startMs)}`;
+    return new CliError("notFound", text + advice);
   }
 
   #add(request: PastRequest, group: ReplayedGroup): void {
@@ -252,8 +253,8 @@ export class UndoPlan {
       if (this.keys.size > CHANGED_KEYS_MAX) throw tooManyKeys(CHANGED_KEYS_MAX);
     }
     this.#lastIndexes.set(group.name.group, request.index);
+    if (fresh.length > 0 || request.user !== null) this.requestCount++;
     if (fresh.length === 0) return;
-    this.requestCount++;
     this.first ??= requestRow(request, group, this.#timeline.isSharded);
     this.#savedBefore.set(`${group.name.group} ${request.index} ${request.number}`, fresh);
   }

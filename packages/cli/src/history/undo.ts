@@ -170,7 +170,13 @@ class Rounds {
   #settled(key: PlannedKey, owner: ReplayedGroup | null): Outcome | null {
     const plan = this.#plan;
     if (key.refusal !== null) return "refused";
-    if (key.isWritten) return this.#sent.get(key)!;
+    if (key.isWritten) {
+      const { database, name } = keyOfId(key.id);
+      const hasNoFieldLeft =
+        key.saved?.type === "hash" &&
+        owner?.state.hasNoFieldLeft(database, toBytes(name), plan.replay.endMs) === true;
+      return hasNoFieldLeft ? "expired" : this.#sent.get(key)!;
+    }
     const keeps = key.laterWork !== null && this.#flags.overwrite !== true;
     const isAbsent = key.saved === null || plan.hasExpired(key.saved);
     if (owner !== null && (key.laterWork !== null || isAbsent) && plan.isRight(key, owner))
@@ -225,7 +231,7 @@ function report(
   world: World,
   { first, requestCount }: UndoPlan,
   outcomes: ReadonlyMap<PlannedKey, Outcome>,
-  { dryRun = false, json }: UndoFlags,
+  { dryRun = false, json, since }: UndoFlags,
 ): void {
   const counts = { restored: 0, deleted: 0, expired: 0, unchanged: 0, left_alone: 0, refused: 0 };
   for (const outcome of outcomes.values()) counts[outcome]++;
@@ -263,10 +269,9 @@ function report(
     world.print(`${textOf(outcome)}: ${keyIdText(key.id)}${reason === null ? "" : `, ${reason}`}`);
   }
   if (first === null) return world.print("no selected request has changed a key");
-  const requests =
-    requestCount === 1
-      ? `request ${describe(first)}`
-      : `${requestCount} requests from ${describe(first)} on`;
+  const requests = requestCount === 1 ? `request ${describe(first)}` : `${requestCount} requests`;
+  if (since !== undefined)
+    world.print(`the first selected request since ${timeText(since)} is ${describe(first)}`);
   const parts = (Object.keys(counts) as Outcome[]).filter((outcome) => counts[outcome] > 0);
   const advice = counts.left_alone > 0 ? " (--overwrite reverts those too)" : "";
   const keys = outcomes.size === 1 ? "1 key" : `${outcomes.size} keys`;

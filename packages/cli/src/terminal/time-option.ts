@@ -2,6 +2,8 @@
 import { InvalidArgumentError } from "commander";
 import { durationMs } from "../connection/connection-options.ts";
 
+/** A time of day that is at most this far ahead is more likely a mistake than yesterday's. */
+const MISTAKEN_MS_MAX = 3 * 3_600_000;
 const TIME_OF_DAY = /^([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?$/;
 
 /**
@@ -16,7 +18,10 @@ export function readTime(text: string): number {
   if (hours !== undefined) {
     const time = new Date(nowMs);
     time.setHours(Number(hours), Number(minutes), Number(seconds), 0);
-    return time.getTime() <= nowMs ? time.getTime() : time.setDate(time.getDate() - 1);
+    const aheadMs = time.getTime() - nowMs;
+    if (aheadMs <= 0) return time.getTime();
+    if (aheadMs > MISTAKEN_MS_MAX) return time.setDate(time.getDate() - 1);
+    throw new InvalidArgumentError("That time is still ahead here; for yesterday, give the date.");
   }
   const timeMs = /^\d{4}-\d\d-\d\d(?:T|$)/.test(text) ? Date.parse(text) : Number.NaN;
   if (Number.isFinite(timeMs)) return timeMs;

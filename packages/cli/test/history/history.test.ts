@@ -1,6 +1,6 @@
 /** `ferrite history`, `show` and `undo` against one real node, which has no archive. */
 import { setTimeout as pause } from "node:timers/promises";
-import { afterAll, afterEach, beforeAll, beforeEach, expect, it, vi } from "vitest";
+import { afterAll, afterEach, beforeAll, beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { CliError } from "../../src/errors.ts";
 import { ROW_KEYS_MAX } from "../../src/history/list-requests.ts";
 import { ImportChannel } from "../../src/import/replay/import-channel.ts";
@@ -239,6 +239,39 @@ it("a key that the cluster refuses is listed, and the other keys return", async 
   ]);
 });
 
+it("an undo keeps a consumer that has never read inactive, matches the empty key, and reports a hash whose fields have expired", async () => {
+  await ask("XGROUP CREATE x g $ MKSTREAM", "XGROUP CREATECONSUMER x g idle", ["SET", "", "1"]);
+  await ask("MULTI", "HSETEX h PX 300 FIELDS 1 f v", "EXEC", ["DEL", "x", "", "h"]);
+  const before = await lastRequest();
+  await pause(300);
+  expect((await ferrite("undo", before, "--match", "*")).text).toMatch(
+    / 2 restored(, 1 absent because the earlier value has expired)?$/,
+  );
+  expect(await ask("XINFO CONSUMERS x g", ["GET", ""])).toEqual([
+    [expect.arrayContaining(["inactive", -1])],
+    "1",
+  ]);
+});
+
+it("an undo brings back a list that is larger than maxmemory", async () => {
+  const tiered = await OneNode.start(() =>
+    Promise.resolve({ maxmemory: "16mb", maxdisk: "200mb" }),
+  );
+  onTestFinished(() => tiered.stop());
+  const elements = Array.from({ length: 24_000 }, (_, at) => String(at).padEnd(1000, "."));
+  for (let at = 0; at < elements.length; at += 500)
+    await askNode(tiered.port, ["RPUSH", "list", ...elements.slice(at, at + 500)]);
+  const time = await now();
+  await askNode(tiered.port, ["DEL", "list"]);
+  expect(
+    await tiered.run(["undo", "--since", time, "--match", "list", "--port", tiered.port]),
+  ).toMatchObject({ code: 0, errors: "" });
+  expect(await askNode(tiered.port, ["LLEN", "list"], ["LINDEX", "list", "12345"])).toEqual([
+    elements.length,
+    elements[12_345],
+  ]);
+});
+
 it("an interrupted undo can be repeated", async () => {
   const keys = Array.from({ length: 5000 }, (_, at) => `k${at}`);
   await ask(["MSET", ...keys.flatMap((key) => [key, key])], ["DEL", ...keys]);
@@ -320,8 +353,9 @@ it.each([
   [["undo", "x"], "such as 48211.3"],
   [["undo", "99999999"], "no request 99999999 has changed"],
   [["history", "--since", "noon"], "a local time like 14:02"],
+  [["undo", "--since", "2001-01-01", "--match", "*", "--overwrite"], "the cluster was founded at"],
   [["history", "--offline"], "--offline needs --archive"],
-  [["history", "--archive", "/nonexistent/"], "contains no backup of the running cluster"],
+  [["history", "--archive", "/nonexistent/"], "is empty or does not exist"],
 ])("ferrite %j is refused", async (words, advice) => {
   expect(await ferrite(...words)).toMatchObject({
     code: 1,
@@ -334,4 +368,5 @@ it("a time of day means its last occurrence", () => {
   expect(["8:30", "14:02:05"].map((text) => readTime(text))).toEqual(
     [new Date(2026, 2, 1, 8, 30), new Date(2026, 1, 28, 14, 2, 5)].map(Number),
   );
+  expect(() => readTime("9:10")).toThrow("still ahead");
 });

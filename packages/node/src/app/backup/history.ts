@@ -7,7 +7,7 @@ import { BEFORE_EXPIRY_MS, isImportCommand } from "../../engine/commands/import.
 import { KeyEvent } from "../../engine/commands/key-event.ts";
 import { dumpSketch } from "../../engine/commands/sketch/value-type.ts";
 import { VALUE_TYPES } from "../../engine/commands/value-types.ts";
-import { ANY_REDIS } from "../../engine/rdb/file-writer.ts";
+import { FERRITE_IMPORT } from "../../engine/rdb/file-writer.ts";
 import { ValueOutput } from "../../engine/rdb/value-output.ts";
 import { Argv } from "../../engine/resp/argv.ts";
 import { byteString } from "../../engine/resp/byte-strings.ts";
@@ -135,6 +135,17 @@ export class RecordedState implements KeyChangeListener {
     return !shards.isSharded || shards.stateOf(slotOf(name)) <= SlotState.Frozen;
   }
 
+  /** Whether the key is a hash whose fields have all expired. */
+  hasNoFieldLeft(database: number, name: Buffer, nowMs: number): boolean {
+    const { keyspace } = this.machine;
+    return withDatabase(keyspace, database, () => {
+      const ref = keyspace.find(name, 0, name.length, nowMs);
+      if (ref === 0 || keyspace.type(ref) !== ValueType.Hash) return false;
+      keyspace.hashes.open(ref, nowMs);
+      return keyspace.hashes.length === 0;
+    });
+  }
+
   /** A copy of what a client would find at `nowMs`, or null. @throws KeyspaceError COLD_UNREADABLE */
   valueOf(database: number, name: Buffer, nowMs: number): PastValue | null {
     const { keyspace } = this.machine;
@@ -148,13 +159,15 @@ export class RecordedState implements KeyChangeListener {
         const value = keyspace.valueBuffer(ref).subarray(start, start + keyspace.valueLength(ref));
         return { ...facts, value: Buffer.from(value), encoded: null };
       }
-      if (keyspace.type(ref) === ValueType.Hash) {
-        keyspace.hashes.open(ref, nowMs);
-        if (keyspace.hashes.length === 0) return null;
-      }
+      if (this.hasNoFieldLeft(database, name, nowMs)) return null;
       const output = new ValueOutput();
       if (rdb === null) dumpSketch(keyspace, ref, output);
-      else rdb.dump(keyspace, ref, output, { nowMs, target: ANY_REDIS, idempotentIdsAtMs: nowMs });
+      else
+        rdb.dump(keyspace, ref, output, {
+          nowMs,
+          target: FERRITE_IMPORT,
+          idempotentIdsAtMs: nowMs,
+        });
       return { ...facts, value: null, encoded: output.bytes };
     });
   }

@@ -74,7 +74,8 @@ export function readStateKeys(
   slots.restore(header.shard ?? null);
   const glob = match && new Glob(match, { countsLooks: false });
   const isWanted = (buffer: Uint8Array, start: number, end: number): boolean =>
-    !slots.hides(buffer, start, end) && (glob?.matches(buffer, start, end) ?? true);
+    !slots.hides(buffer, start, end) &&
+    (glob === undefined || glob.matchesAll || glob.matches(buffer, start, end));
 
   const isVisible = (ref: EntryRef): boolean => {
     const start = keyspace.keyStart(ref);

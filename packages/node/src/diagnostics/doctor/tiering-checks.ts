@@ -29,7 +29,7 @@ export function coldValueChecks(
   name: string,
   { missingSegments, lostValues, lostKeys }: TieringFacts,
 ): readonly CheckResult[] {
-  const command = "ferrite status; dmesg | grep -i error   # restart the nodes that are down";
+  const command = "ferrite status   # restart the nodes that are down; dmesg shows disk errors";
   if (lostValues > 0) {
     const symptom = `${lostValues} cold values are corrupt or missing, and no reachable member has them: ${keyList(lostKeys, lostValues)}`;
     const cause =

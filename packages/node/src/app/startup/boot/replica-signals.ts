@@ -40,7 +40,7 @@ const SEGMENT_MESSAGES: Readonly<Record<SegmentEvent, readonly ["warn" | "error"
   unavailable: [
     "error",
     "no other node has supplied some corrupt or missing cold values; requests for them fail until one does. " +
-      "`ferrite doctor` names their keys; if no node has them, delete those keys or restore a backup",
+      "`ferrite doctor` names their keys; if no node has them, restore a backup or run FERRITE.DROPLOST",
   ],
   unremovable: [
     "warn",
