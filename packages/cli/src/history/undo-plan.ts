@@ -5,6 +5,7 @@
 import { tmpdir } from "node:os";
 import { isDeepStrictEqual } from "node:util";
 import {
+  byteString,
   CHANGED_KEYS_MAX,
   Spool,
   tooManyKeys,
@@ -13,7 +14,7 @@ import {
 } from "@ferrite/node/backup";
 import { contentsOf } from "@ferrite/node/rdb";
 import { badArgument, CliError } from "../errors.ts";
-import { keyOfId, toBytes } from "../import/keys.ts";
+import { keyId, keyOfId, toBytes } from "../import/keys.ts";
 import { timeText } from "../terminal/time-option.ts";
 import {
   idText,
@@ -90,7 +91,8 @@ export class UndoPlan {
     this.replay = this.#cleanUp.use(
       new Replay(this.#timeline, {
         sinceMs: this.first.timeMs,
-        selects: keyFilter(this.#flags),
+        selects: (database, buffer, start, end) =>
+          this.keys.has(keyId({ database, name: byteString(buffer, start, end) })),
         before: (group, index, number) => {
           if (indexes.has(index)) this.#save(group, `${group.name.group} ${index} ${number}`);
         },
@@ -175,14 +177,15 @@ export class UndoPlan {
       throw badArgument(
         `in a sharded cluster, a request begins with its shard, such as 0:${idText(id)}`,
       );
+    const isWanted = keyFilter(this.#flags);
+    let isInEntry = false;
     const ofEntry: (readonly [PastRequest, ReplayedGroup])[] = [];
     using replay = new Replay(timeline, {
       sinceMs: 0,
       only: { shardId: id.shardId ?? 0, index: id.index },
-      selects: keyFilter(this.#flags),
-      onRequest: (request, group) => {
-        if (request.index === id.index) ofEntry.push([request, group]);
-      },
+      selects: (...key) => isInEntry && isWanted(...key),
+      before: (_group, index) => void (isInEntry = index === id.index),
+      onRequest: (request, group) => void ofEntry.push([request, group]),
     });
     await replay.run();
     const found = ofEntry.filter(([{ number }]) => (id.number ?? number) === number);

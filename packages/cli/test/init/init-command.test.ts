@@ -122,7 +122,7 @@ describe("ferrite init", () => {
     expect(archivers).toEqual(["c", "w1"]);
   });
 
-  it("adds a shard with separate initial members, and switches the backup service from continuous archiving to scheduled backups", async () => {
+  it("adds a shard with separate initial members, and leaves the archiver as it is", async () => {
     await init(...THREE, "--backups", "s3://bucket/shop/");
     expect(read("c/ferrite-backup.service")).toContain("s3://bucket/shop/main/ --archive");
     const output = await init(
@@ -133,7 +133,7 @@ describe("ferrite init", () => {
     expect(configOf("d")).toMatchObject({ shardId: 1, expectedMembers: ["d", "e"] });
     expect(read("d/seeds")).toBe("10.0.0.5:16379 # e\n10.1.0.1:16379 # w\n");
     expect(read("c/ferrite-backup.service")).toContain("s3://bucket/shop/main/ --archive");
-    expect(output).toContain("scp -r c ");
+    expect(output).not.toContain("scp -r c ");
     expect(output).toContain(
       "ferrite shard add 1 d e\n  ferrite member add w --learner --host d\n  ferrite shard rebalance",
     );

@@ -39,6 +39,7 @@ export {
   type PastRequest,
   type PastValue,
 } from "./history.ts";
+export { byteString } from "../../engine/resp/byte-strings.ts";
 export { collectGarbage } from "../../platform/os/full-gc.ts";
 export type { CommandPosition, LogRest } from "./survivor.ts";
 export { Recovery } from "./recover-survivor.ts";
