@@ -164,10 +164,13 @@ export class LiveLog {
     });
   }
 
-  /** The oldest state that a member has, together with the log after it. @throws CliError */
-  base(): Promise<Base | null> {
-    this.#base ??= this.#findBase();
-    return this.#base;
+  /** The oldest state that a member has, together with the log after it. After a gap, it is one beyond `after`. @throws CliError */
+  async base(after = -1): Promise<Base | null> {
+    const known = await (this.#base ??= this.#findBase());
+    if (known === null || known.index > after) return known;
+    // A node may delete the log before its snapshot at any time.
+    this.#base = this.#atAnyMember((reader) => this.#holdSnapshot(reader));
+    return await this.#base;
   }
 
   [Symbol.asyncDispose](): Promise<void> {

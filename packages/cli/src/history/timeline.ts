@@ -146,7 +146,6 @@ export class ReplayedGroup {
 export class Replay {
   readonly groups: ReplayedGroup[] = [];
   readonly gaps: Gap[] = [];
-  readonly losses: Losses = new Losses();
   /** Every write after this time is replayed, apart from the gaps. */
   startMs: number = -Infinity;
   /** The time of the cluster's first write, if the replay has begun before it. */
@@ -241,18 +240,14 @@ export class Replay {
     }
   }
 
-  /** The newest stored state that is early enough, or else the oldest of all. */
+  /** The newest stored state that is early enough, or else the oldest. Without any, it is that of a node. */
   async #firstBase(group: string): Promise<Base | null> {
     const { sinceMs, only } = this.#options;
     const stored = (await this.#timeline.archive?.basesOf(group)) ?? [];
     const early = stored.findLast((base) =>
       only ? base.index < only.index : base.timeMs < sinceMs,
     );
-    if (early !== undefined || stored[0]?.index === 0) return early ?? stored[0];
-    const held = (await this.#timeline.live.get(group)?.base()) ?? null;
-    return held !== null && held.index < (stored[0]?.index ?? Infinity)
-      ? held
-      : (stored[0] ?? null);
+    return early ?? stored.at(0) ?? (await this.#timeline.live.get(group)?.base()) ?? null;
   }
 
   async #load(group: ReplayedGroup, base: Base): Promise<void> {
@@ -261,7 +256,9 @@ export class Replay {
     this.progress.draw(() => `loading the state at index ${base.index}`);
     group.segments.close();
     group.segments = new OfflineSegments(tmpdir());
-    const machine = await base.load({ segments: group.segments, losses: this.losses });
+    const losses = new Losses();
+    const machine = await base.load({ segments: group.segments, losses });
+    losses.report(world, "their earlier values cannot be shown or brought back");
     group.state = new RecordedState(machine, {
       selects,
       before: (index, number) => before?.(group, index, number),
@@ -292,7 +289,7 @@ export class Replay {
         live === undefined ? archive!.nextIndex(id, after) === null : after >= group.liveIndex;
       const next =
         (await archive?.basesOf(id))?.find(({ index }) => index > after) ??
-        (isAtEnd ? null : await live?.base());
+        (isAtEnd ? null : await live?.base(after));
       if (next === null || next === undefined || next.index <= after) {
         if (!isAtEnd) this.gaps.push({ shardId, afterMs: timeMs, untilMs: Infinity });
         return false;

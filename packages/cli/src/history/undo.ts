@@ -112,11 +112,13 @@ class Rounds {
       // The changes of consumer groups are stamped only since the import began, so this comes first.
       await plan.catchUp();
       plan.replay.progress.draw(() => `${outcomes.size} of ${plan.keys.size} keys`);
-      const before = pending.size;
+      // Building one large value can take longer than the limit.
+      const stepsLeft = (): number => pending.size - this.#built.size;
+      const before = stepsLeft();
       const writes = await this.#nextWrites(pending, channel);
       if (stop.aborted && pending.size > 0)
         throw new CliError("interrupted", "the undo was interrupted");
-      if (pending.size < before) progressMs = performance.now();
+      if (stepsLeft() < before) progressMs = performance.now();
       else if (performance.now() - progressMs > STALLED_MS_MAX)
         throw new CliError(
           "refused",
