@@ -4,6 +4,7 @@
  */
 import { tmpdir } from "node:os";
 import { isDeepStrictEqual } from "node:util";
+import { crc32 } from "node:zlib";
 import {
   byteString,
   CHANGED_KEYS_MAX,
@@ -40,7 +41,11 @@ export interface PlannedKey {
   changedMs: number | null;
   /** Its earlier value is in the spool. Null if it did not exist. */
   saved:
-    | (Omit<PastValue, "value" | "encoded"> & { startBytes: number; lengthBytes: number })
+    | (Omit<PastValue, "value" | "encoded"> & {
+        startBytes: number;
+        lengthBytes: number;
+        checksum: number;
+      })
     | null;
   /** Its newest change that is not reverted, or why that is unknown. */
   laterWork: RequestRow | string | null;
@@ -121,6 +126,8 @@ export class UndoPlan {
     if (saved === null || this.hasExpired(saved)) return null;
     const { type, expireAtMs, startBytes, lengthBytes } = saved;
     const bytes = lengthBytes === 0 ? Buffer.alloc(0) : this.#spool.readAt(startBytes, lengthBytes);
+    if (crc32(bytes) !== saved.checksum)
+      throw new CliError("damaged", `a temporary file in ${tmpdir()} is corrupt`);
     const isString = type === "string";
     return { type, expireAtMs, value: isString ? bytes : null, encoded: isString ? null : bytes };
   }
@@ -276,6 +283,7 @@ export class UndoPlan {
         expireAtMs,
         startBytes: this.#spool.sizeBytes,
         lengthBytes: bytes.length,
+        checksum: crc32(bytes),
       };
       this.#spool.append(bytes);
     }

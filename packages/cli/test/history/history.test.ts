@@ -1,6 +1,7 @@
 /** `ferrite history`, `show` and `undo` against one real node, which has no archive. */
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it, onTestFinished, vi } from "vitest";
+import { Spool } from "@ferrite/node/backup";
 import { CliError } from "../../src/errors.ts";
 import { ROW_KEYS_MAX } from "../../src/history/list-requests.ts";
 import { ImportChannel } from "../../src/import/replay/import-channel.ts";
@@ -270,6 +271,17 @@ it("an undo brings back a list that is larger than maxmemory", async () => {
     elements.length,
     elements[12_345],
   ]);
+});
+
+it("an undo writes nothing that its temporary file has corrupted", async () => {
+  await ask("SET k right", "DEL k");
+  const id = await lastRequest();
+  vi.spyOn(Spool.prototype, "readAt").mockReturnValue(Buffer.from("wrong"));
+  expect(await ferrite("undo", id)).toMatchObject({
+    code: 1,
+    errors: expect.stringContaining("is corrupt"),
+  });
+  expect(await ask("GET k")).toEqual([null]);
 });
 
 it("an interrupted undo can be repeated", async () => {
