@@ -10,10 +10,11 @@ import { withSession } from "../connection/operator-login.ts";
 import { nullOnFailure } from "../errors.ts";
 import { BYTES } from "../import/import-session.ts";
 import type { World } from "../world.ts";
+import { ArchiveContents } from "./archive-contents.ts";
 import { succeeds, type ArchiveBackups, type Pause } from "./backup-schedule.ts";
 import { refusePlaintext, type Protection } from "./backup-secret.ts";
 import { BackupSources } from "./backup-source.ts";
-import type { BackupStore, StoredFile } from "./backup-store.ts";
+import type { BackupStore } from "./backup-store.ts";
 import { releaseBackup, reportStored } from "./held-backup.ts";
 import {
   endName,
@@ -22,7 +23,6 @@ import {
   namedBackups,
   siblingName,
   type GroupName,
-  type NamedPart,
 } from "./backup-names.ts";
 import { askPosition, liveGroups, readLog, type Position } from "./live-log.ts";
 import { headerOf, storedHeader } from "./stored-backup.ts";
@@ -408,50 +408,4 @@ async function storePart(
     configuration: { voters: [], votersOutgoing: [], learners: [], learnersNext: [] },
   };
   await store.write(name, writeBackup(facts, { pieces: Readable.from(pieces), secret }));
-}
-
-/** One group's files in a folder. They show where the log can resume, and whether it has a base backup. */
-export class ArchiveContents {
-  /** The name of the backup from which a restore would start. */
-  readonly newest: string | null;
-  /** The indexes of the backups, ascending. */
-  readonly #backups: readonly number[];
-  readonly #parts: readonly NamedPart[];
-
-  constructor(backups: readonly number[], parts: readonly NamedPart[], newest: string | null) {
-    this.newest = newest;
-    this.#backups = backups.toSorted((left, right) => left - right);
-    this.#parts = parts;
-  }
-
-  /** The names of the first shard's files have all that is needed. */
-  static ofFirstShard(files: readonly StoredFile[], clusterId: string): ArchiveContents {
-    const cluster = clusterId.slice(0, 8);
-    const backups = namedBackups(files).filter((backup) => backup.cluster === cluster);
-    const parts = namedParts(files, cluster).filter(({ shardId }) => shardId === 0);
-    return new ArchiveContents(
-      backups.map(({ index }) => index),
-      parts,
-      backups.at(-1)?.name ?? null,
-    );
-  }
-
-  /** Indexes after which the log can resume, best first: the end of the archived log, then each later backup. */
-  get ends(): readonly number[] {
-    if (this.#parts.length === 0) return this.#backups;
-    const end = this.#parts.reduce((highest, { last }) => Math.max(highest, last), 0);
-    return [end, ...this.#backups.filter((index) => index > end)];
-  }
-
-  /**
-   * Returns null if a backup leads to `after` without a gap in the log. Otherwise returns the lowest index that a new
-   * backup needs.
-   */
-  lackingBackup(after: number): number | null {
-    let begin = after;
-    for (const { first, last } of this.#parts.toReversed()) {
-      if (last >= begin) begin = Math.min(begin, first - 1);
-    }
-    return this.#backups.some((index) => index >= begin) ? null : begin;
-  }
 }

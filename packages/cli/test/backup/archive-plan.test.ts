@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { ArchiveBackups } from "../../src/backup/backup-schedule.ts";
-import { ArchiveContents } from "../../src/backup/archive-log.ts";
+import { ArchiveContents } from "../../src/backup/archive-contents.ts";
 import { backupName, partName } from "../../src/backup/backup-names.ts";
 import { CliError } from "../../src/errors.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
