@@ -32,7 +32,7 @@ The command replays the log in its own process, which needs as much memory as on
 the backups of \`ferrite backup --archive\`, and otherwise from the oldest state that a node still has. The user needs permission to
 run FERRITE.BACKUP and to read all keys.
 
-A time is a date like 2026-03-01T06:30:00Z, a local time within the last day like 14:02, or a duration before now like 2h.`;
+A time is a date like 2026-03-01T06:30:00Z, the last local time like 14:02, or a duration before now like 2h.`;
 
 export function withHistorySource(command: Command): Command {
   command

@@ -7,7 +7,7 @@ const MISTAKEN_MS_MAX = 3 * 3_600_000;
 const TIME_OF_DAY = /^([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?$/;
 
 /**
- * Parses a date, a duration before now, or a local time within the last day. Returns Unix ms.
+ * Parses a date, a duration before now, or the last occurrence of a local time. Returns Unix ms.
  * @throws InvalidArgumentError
  */
 export function readTime(text: string): number {
