@@ -7,6 +7,13 @@ import type { SelectorDefinition, SelectorDescription } from "./selector-definit
 
 const MS_PER_SECOND = 1_000;
 
+/** Tests keys that no argument names. */
+export interface KeyFilter {
+  /** The number of patterns that one test may try. */
+  readonly patternCount: number;
+  allows(bytes: Uint8Array, start: number, end: number): boolean;
+}
+
 /** An immutable user at one revision, with its selectors compiled for checking. A change creates a new object. */
 export class User {
   /** Never reused, even for a later user of the same name. The default user has ID 0. */
@@ -24,6 +31,10 @@ export class User {
   readonly clientsMax: number;
   /** Commands per second on one node, 0 = no limit. */
   readonly operationsPerSecondMax: number;
+  /** The estimated work of one request in ms, if that is below the cluster's limit; 0 = no limit of its own. */
+  readonly workMsMax: number;
+  /** The ms per second that its requests may take of a node's time, 0 = no limit. */
+  readonly workMsPerSecondMax: number;
   /** Whether everything is allowed, so that the check can be skipped. */
   readonly isUnrestricted: boolean;
   /** The definition that the user was compiled from. It must not be modified. */
@@ -44,6 +55,8 @@ export class User {
     this.expiresAtMs = definition.expiresAtSeconds * MS_PER_SECOND;
     this.clientsMax = definition.clientsMax;
     this.operationsPerSecondMax = definition.operationsPerSecondMax;
+    this.workMsMax = definition.workMsMax;
+    this.workMsPerSecondMax = definition.workMsPerSecondMax;
     this.definition = definition;
     this.compiled = [definition.root, ...definition.selectors].map(
       (selector, position) => new CompiledSelector(selector, index, position === 0),
@@ -117,6 +130,22 @@ export class User {
     return prefixes.flatMap((prefix) =>
       selectors.flatMap((selector) => selector.readablePrefixes(prefix)),
     );
+  }
+
+  /**
+   * The keys to which the user has this access, or null if that is every key. `database` and `commandId` restrict the result to the
+   * selectors that allow them.
+   */
+  keyFilter(database: number | null, access: KeyAccess, commandId?: number): KeyFilter | null {
+    if (this.isUnrestricted) return null;
+    const patterns = this.compiled
+      .filter((selector) => commandId === undefined || selector.mayRun(commandId))
+      .flatMap((selector) => selector.keyPatterns(database, access));
+    if (patterns.some(({ matchesAll }) => matchesAll)) return null;
+    return {
+      patternCount: patterns.length,
+      allows: (bytes, start, end) => patterns.some((glob) => glob.matches(bytes, start, end)),
+    };
   }
 
   /** Whether a subscription to this channel (or, literally, pattern) is allowed. */
@@ -218,6 +247,13 @@ export class CompiledSelector {
         (this.#keyAccess[rule] & access) === access &&
         (glob.matchesAll || glob.matches(bytes, 0, bytes.length)),
     );
+  }
+
+  /** The patterns that give this access in a database, or in any database for null. */
+  keyPatterns(database: number | null, access: KeyAccess): readonly Glob[] {
+    if (database !== null && (this.#deniedDatabases & (1 << database)) !== 0) return [];
+    if (this.#allowsAllKeys) return [ruleGlob("*")];
+    return this.#keys.filter((_glob, rule) => (this.#keyAccess[rule] & access) === access);
   }
 
   /** Narrows `prefix` to each pattern that lets some key with that prefix be read. */

@@ -4,7 +4,7 @@
  */
 export type { CommandCatalogue, CommandEntry } from "./catalogue.ts";
 export { ALL_DATABASES, KeyAccess, Verdict, type AccessRequest } from "./access-request.ts";
-export type { User } from "./compiled-user.ts";
+export type { KeyFilter, User } from "./compiled-user.ts";
 export type { SelectorDescription } from "./selector-definition.ts";
 export { createUserTable, DEFAULT_USER_RULES } from "./user-table.ts";
 export type { ApplyOutcome, UserTable, UsersChange } from "./user-table.ts";

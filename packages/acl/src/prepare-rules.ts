@@ -7,6 +7,7 @@ import { DEFAULT_ACL_LIMITS } from "./limits.ts";
 import { fastDigest, storedFormOfRule } from "./password.ts";
 import { isSelectorRule, mergeSelectorArguments, splitSelectorWords } from "./tokens.ts";
 import type { User } from "./compiled-user.ts";
+import { NUMBER_RULES } from "./user-definition.ts";
 
 /** The slow or non-deterministic operations of `prepareRules`, which propagates their rejections. */
 export interface PasswordWork {
@@ -34,8 +35,10 @@ export const PASSWORD_RULES_MAX = 64;
 /** The syntax of the rules that both users and selectors accept. Command names are not checked here. */
 const ACCESS_RULE =
   /^(?:(?:all|no)commands|(?:all|reset)(?:keys|channels|dbs)|db=[\d,-]*|(?:~|&|%[rw]{1,2}~)[^\0\t-\r ]*|[+-]@?[\w.-]+(?:\|[^\0\t-\r ]*)?)$/i;
-const USER_RULE =
-  /^(?:on|off|reset|(?:skip-)?sanitize-payload|clearselectors|(?:expire-at|max-clients|ops-per-sec)=[\w.+-]*)$/i;
+const USER_RULE = new RegExp(
+  `^(?:on|off|reset|(?:skip-)?sanitize-payload|clearselectors|(?:${Object.keys(NUMBER_RULES).join("|")})=[\\w.+-]*)$`,
+  "i",
+);
 const PASSWORD_RULE = /^[><#!]/;
 const FORGETS_PASSWORDS = /^(?:nopass|resetpass|reset)$/i;
 

@@ -30,7 +30,15 @@ export interface DefinitionOptions {
 
 const SHA256_RULE = /^[#!][0-9a-f]{64}$/;
 const STORED_RULE = /^[#!]pbkdf2-/;
-const NUMBER_RULE = /^(expire-at|max-clients|ops-per-sec)=(.*)$/;
+/** The rules that take a number, with their fields, in the order of a user's line. 0 turns a rule off. */
+export const NUMBER_RULES = {
+  "expire-at": "expiresAtSeconds",
+  "max-clients": "clientsMax",
+  "ops-per-sec": "operationsPerSecondMax",
+  "work-limit": "workMsMax",
+  "work-per-sec": "workMsPerSecondMax",
+} as const;
+const NUMBER_RULE = new RegExp(`^(${Object.keys(NUMBER_RULES).join("|")})=(.*)$`);
 
 export class UserDefinition {
   readonly name: string;
@@ -44,6 +52,8 @@ export class UserDefinition {
   expiresAtSeconds = 0;
   clientsMax = 0;
   operationsPerSecondMax = 0;
+  workMsMax = 0;
+  workMsPerSecondMax = 0;
   root: SelectorDefinition;
   selectors: readonly SelectorDefinition[] = [];
 
@@ -87,10 +97,9 @@ export class UserDefinition {
 
   /** The line that ACL LIST prints. Ferrite's own rules follow the passwords, and appear only if they are set. */
   line(): string {
-    const limits: string[] = [];
-    if (this.expiresAtSeconds > 0) limits.push(`expire-at=${this.expiresAtSeconds}`);
-    if (this.clientsMax > 0) limits.push(`max-clients=${this.clientsMax}`);
-    if (this.operationsPerSecondMax > 0) limits.push(`ops-per-sec=${this.operationsPerSecondMax}`);
+    const limits = Object.entries(NUMBER_RULES).flatMap(([keyword, field]) =>
+      this[field] > 0 ? [`${keyword}=${this[field]}`] : [],
+    );
     return [
       "user",
       this.name,
@@ -174,11 +183,9 @@ export class UserDefinition {
     const [, keyword, digits] = parts;
     if (!/^[0-9]{1,10}$/.test(digits)) throw errors.refuse(errors.NOT_A_NUMBER);
     const value = Number(digits);
-    if (keyword === "max-clients") this.clientsMax = value;
-    else if (keyword === "ops-per-sec") this.operationsPerSecondMax = value;
-    else if (this.name === DEFAULT_USER_NAME && value > 0)
+    if (keyword === "expire-at" && this.name === DEFAULT_USER_NAME && value > 0)
       throw errors.refuse(errors.DEFAULT_USER_EXPIRES);
-    else this.expiresAtSeconds = value;
+    this[NUMBER_RULES[keyword as keyof typeof NUMBER_RULES]] = value;
     return true;
   }
 

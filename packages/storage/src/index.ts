@@ -129,6 +129,8 @@ export {
 } from "./keyspace/values/vector-set/vector-set-format.ts";
 export type { VectorSets } from "./keyspace/values/vector-set/vector-sets.ts";
 export type { Chunk, ExportOptions, ValueExport } from "./keyspace/transfer/steps.ts";
+export { HASH_END } from "./keyspace/entries/hash.ts";
+export { NO_PREFIX, UsageFigure } from "./keyspace/key-usage.ts";
 export type { KeyGroups } from "./keyspace/key-groups.ts";
 export { OrderedMaps, type MapEntry, type OrderedMap } from "./keyspace/ordered-maps.ts";
 export {

@@ -7,8 +7,8 @@
  * because the keyspace's own index leads from a hash to its keys.
  */
 import { HASH_END } from "./entries/hash.ts";
-import type { IndexListener, LiveEntries } from "./entries/live-entries.ts";
-import type { EntryRef } from "./entries/ports.ts";
+import type { LiveEntries } from "./entries/live-entries.ts";
+import type { EntryRef, IndexListener } from "./entries/ports.ts";
 import { PageTree } from "./pages/page-tree.ts";
 import { Pages } from "./pages/pages.ts";
 import { TreeRoot } from "./pages/tree-root.ts";

@@ -19,6 +19,7 @@ import { KeyspaceReader } from "./keyspace-reader.ts";
 import { HAS_PAGES, LiveEntries, type LiveEntriesOptions } from "./entries/live-entries.ts";
 import { exchangeValue } from "./entries/value-exchange.ts";
 import { Journal } from "./journal.ts";
+import { KeyUsage } from "./key-usage.ts";
 import { KeyGroups, type GroupOf } from "./key-groups.ts";
 import {
   RestoreSession,
@@ -81,6 +82,7 @@ export class Keyspace extends KeyspaceReader {
   readonly vectorSets: VectorSets;
   readonly prefetcher: KeyPrefetcher;
   readonly sizes: Sizes;
+  readonly usage: KeyUsage;
   readonly cold: ColdEntries;
   readonly largeValues: LargeValues;
   readonly journal: Journal;
@@ -100,13 +102,20 @@ export class Keyspace extends KeyspaceReader {
     this.#pages = new Pages(options, segments);
     this.sizes = new Sizes(this.live, this.#pages, (ref) => this.#pagedOf(ref));
     this.#strings = new Strings(this.live);
-    const journal = new Journal(this.live, this.#pages, () => this.#flushed.recount());
+    const journal = new Journal(this.live, this.#pages, () => {
+      this.#flushed.recount();
+      this.usage.rolledBack();
+    });
     this.journal = segments.journal = journal;
+    this.usage = new KeyUsage(this.live, this.#pages, this.sizes, journal);
     const entries = new CollectionEntries(this.live, this.#pages, this.limits);
     const collections = new Collections(entries, journal);
     this.cold = new ColdEntries(entries, collections, segments, journal);
     this.largeValues = new LargeValues(entries, collections);
-    this.live.onPagesGone = (ref) => this.#pagedOf(ref).release(ref);
+    this.live.onPagesGone = (ref) => {
+      if (this.live.meter === null) this.#pagedOf(ref).release(ref);
+      else this.usage.releasePages(ref, () => this.#pagedOf(ref).release(ref));
+    };
     this.#collections = collections;
     this.lists = collections.lists;
     this.sets = collections.sets;
@@ -419,6 +428,7 @@ export class Keyspace extends KeyspaceReader {
       settle: (onInvalid) => {
         settleRestoredPages(this.live, this.#pages, this.#collections, onInvalid);
         this.#flushed.recount();
+        this.usage.recount();
       },
       clear: () => this.clear(),
     });
@@ -439,6 +449,7 @@ export class Keyspace extends KeyspaceReader {
     }
     checkPages(this.live, this.#pages, this.#collections);
     this.cold.checkInvariants();
+    this.usage.checkInvariants();
   }
 
   #pagedOf(ref: EntryRef): PagedValue {

@@ -46,11 +46,14 @@ export class Sizes {
     return this.#bytes(ref, isAgreed ? agreedBytes : heldBytes);
   }
 
+  /** The part of an entry's size that is in its pages. */
+  pageBytes(ref: EntryRef, measure: EntryMeasure = exactBytes): number {
+    const hasPages = (this.#live.store.entries.typeByte(ref) & HAS_PAGES) !== 0;
+    return hasPages ? this.#pagedOf(ref).bytes(ref, measure) : 0;
+  }
+
   #bytes(ref: EntryRef, measure: EntryMeasure): number {
-    const { store } = this.#live;
-    const hasPages = (store.entries.typeByte(ref) & HAS_PAGES) !== 0;
-    const pages = hasPages ? this.#pagedOf(ref).bytes(ref, measure) : 0;
-    return Math.round(measure.bytesOf(store, ref)) + pages;
+    return Math.round(measure.bytesOf(this.#live.store, ref)) + this.pageBytes(ref, measure);
   }
 }
 

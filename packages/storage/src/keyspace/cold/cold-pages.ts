@@ -273,6 +273,7 @@ export class ColdPages {
       const root = this.#rootOf(ref, place);
       place.tree.absorbLeaves(root, rank, ids.length - 1);
       live.prepareWrite(ref);
+      live.meter?.claimPages?.(ref);
       root.write(this.#entries.bytesOf(ref), place.offset);
     }
   }

@@ -58,6 +58,7 @@ export function dropLeaves(
   );
   if (type === ValueType.SortedSet) refillSortedSet(entries, changed, gaps);
   entries.live.prepareWrite(ref);
+  entries.live.meter?.claimPages?.(ref);
   for (const { root, offset } of changed) root.write(entries.bytesOf(ref), offset);
   if (changed[0].root.count === 0) {
     entries.remove(ref);

@@ -4,7 +4,7 @@
  */
 import { AccessClock, type UseCounting } from "./access-clock.ts";
 import { Compaction } from "./compaction.ts";
-import type { ByteRange, EntryRef, KeyObserver } from "./ports.ts";
+import type { ByteRange, EntryMeter, EntryRef, IndexListener, KeyObserver } from "./ports.ts";
 import type { ArenaOptions } from "./arena.ts";
 import {
   COLD_KEY_BYTES_MAX,
@@ -31,16 +31,6 @@ export interface LiveEntriesOptions extends ArenaOptions {
   readonly useCounting?: Readonly<UseCounting> | undefined;
 }
 
-/** Is called after a key has entered or left the index. The entry is still readable. */
-export interface IndexListener {
-  added(ref: EntryRef, hash: number): void;
-  /** Not called for the keys that `removeAll` removes in bulk. */
-  removed(ref: EntryRef, hash: number): void;
-  cleared(): void;
-  /** Returns a function that undoes the `cleared` that follows. */
-  capture(): () => void;
-}
-
 export class LiveEntries {
   readonly hasher: Hasher;
   readonly request: CurrentRequest;
@@ -56,6 +46,7 @@ export class LiveEntries {
   onCarried: ((from: EntryRef, to: EntryRef) => void) | null = null;
   observer: KeyObserver | null = null;
   listener: IndexListener | null = null;
+  meter: EntryMeter | null = null;
   /** Whether `moveTo` leaves a cold value on disk. Logs up to release 0.3.0 have made it resident. */
   movesStubs = true;
   /** Counts the bytes that `splice` has added to or moved in values that are too long for a block. */
@@ -157,6 +148,7 @@ export class LiveEntries {
   /** Adds a new entry to the index, replacing `replaced` unless that is 0. The caller must have preserved `replaced` for snapshots. */
   putInPlace(hash: number, replaced: EntryRef, made: EntryRef): void {
     const { index, entries } = this.store;
+    this.meter?.count(made, 1);
     if (replaced === 0) {
       index.insert(hash, made);
       this.epochs.journal?.noteNew(this.store, made);
@@ -168,6 +160,7 @@ export class LiveEntries {
       }
       if (entries.wide.isCold(replaced)) this.onWarmed?.(replaced);
       index.replace(hash, replaced, made);
+      this.meter?.count(replaced, -1);
       this.discard(replaced);
     }
   }
@@ -182,12 +175,15 @@ export class LiveEntries {
     const start = entries.keyStart(ref);
     const end = start + entries.keyLength(ref);
     let moved: EntryRef;
+    // The stub of a page may stand for the pages that were merged into it.
+    this.meter?.count(ref, -1);
     if (value instanceof Uint8Array) {
       this.onWarmed?.(ref);
       moved = entries.create(fields, key, start, end, value.length);
       entries.writeValue(moved, value, 0, value.length);
     } else moved = entries.createWide(fields, key, start, end, value);
     entries.finishMove(ref, moved);
+    this.meter?.count(moved, 1);
     this.#follow(ref, moved);
     return moved;
   }
@@ -216,7 +212,9 @@ export class LiveEntries {
       epochs.preserve(store, ref, this.#hashForSnapshot(ref));
       mayChange = !entries.isWide(ref) || epochs.mayChange(entries.valueBuffer(ref));
     }
+    this.meter?.count(ref, -1);
     const moved = entries.resizeValue(ref, length, mayChange);
+    this.meter?.count(moved, 1);
     if (moved !== ref) this.#follow(ref, moved);
     return moved;
   }
@@ -229,7 +227,9 @@ export class LiveEntries {
     const { store } = this;
     if (!store.entries.isWide(ref)) return this.resizeValue(ref, length);
     this.epochs.preserve(store, ref, this.hashOf(ref));
+    this.meter?.count(ref, -1);
     store.entries.wide.extend(ref, length, capacityBytes);
+    this.meter?.count(ref, 1);
     return ref;
   }
 
@@ -249,7 +249,10 @@ export class LiveEntries {
     const { store, epochs } = this;
     const { entries } = store;
     if (epochs.isWatched) epochs.preserve(store, ref, this.#hashForSnapshot(ref));
+    const { meter } = this;
+    meter?.count(ref, -1);
     const narrow = spliceNarrow(entries.arena, ref, at, removed, added);
+    meter?.count(narrow === 0 ? ref : narrow, 1);
     if (narrow === 0) return this.#spliceWide(ref, at, removed, added);
     if (narrow !== ref) this.#follow(ref, narrow);
     return narrow;
@@ -285,7 +288,9 @@ export class LiveEntries {
     if (hadExpiry && expireAtMs === 0) {
       store.volatile.remove(entries.volatilePlace(ref));
     }
+    this.meter?.count(ref, -1);
     const moved = entries.changeExpiry(ref, expireAtMs);
+    this.meter?.count(moved, 1);
     if (moved !== ref) {
       store.index.replace(hash, ref, moved);
     }
@@ -341,6 +346,7 @@ export class LiveEntries {
         return false;
       }
       epochs.preserve(store, ref, hash);
+      this.meter?.count(ref, -1);
       this.#free(ref);
       return true;
     });
@@ -358,6 +364,7 @@ export class LiveEntries {
       const { store } = this;
       store.entries.setAccessClock(moved, store.entries.accessClock(ref));
       this.onCarried?.(ref, moved);
+      this.meter?.carryPages?.(ref, moved);
       this.forget(ref);
     }
     return moved;
@@ -369,10 +376,10 @@ export class LiveEntries {
    */
   rekeyWide(ref: EntryRef, key: Uint8Array): void {
     const { store, epochs } = this;
-    const { entries, index } = store;
+    const { entries } = store;
     const hash = this.hashOf(ref);
     epochs.preserve(store, ref, hash);
-    index.remove(hash, ref);
+    this.#unindex(ref, hash);
     const fields = { ...entries.fieldsOf(ref, 0), epoch: epochs.current };
     const moved = entries.moveWide(ref, fields, key, 0, key.length);
     this.putInPlace(this.hashOf(moved), 0, moved);
@@ -430,6 +437,7 @@ export class LiveEntries {
     this.store = new Store(this.#options, this.#stubs);
     this.store.entries.database = database;
     this.listener?.cleared();
+    this.meter?.cleared?.();
   }
 
   /** See Keyspace.makeRoom. */
@@ -452,6 +460,7 @@ export class LiveEntries {
   #unindex(ref: EntryRef, hash: number): void {
     this.store.index.remove(hash, ref);
     this.listener?.removed(ref, hash);
+    this.meter?.count(ref, -1);
   }
 
   /** Frees an entry that is no longer in the index. */

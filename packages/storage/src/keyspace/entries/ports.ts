@@ -48,3 +48,24 @@ export interface KeyObserver {
   /** A lookup skipped expired data that is not yet removed. `fields` is the number of hash fields, or 0 for the whole key. */
   keyOverdue(buffer: Uint8Array, start: number, end: number, fields: number): void;
 }
+
+/** Is called after a key has entered or left the index. The entry is still readable. */
+export interface IndexListener {
+  added(ref: EntryRef, hash: number): void;
+  /** Not called for the keys that `removeAll` removes in bulk. */
+  removed(ref: EntryRef, hash: number): void;
+  cleared(): void;
+  /** Returns a function that undoes the `cleared` that follows. */
+  capture(): () => void;
+}
+
+/** Follows the sizes of entries. */
+export interface EntryMeter {
+  /** An entry has entered the index, or with -1 is about to leave it. A change of its size counts as both. Its pages are not included. */
+  count(ref: EntryRef, sign: 1 | -1): void;
+  /** The pages that have changed since the last call belong to this key. */
+  claimPages?(ref: EntryRef): void;
+  /** A renamed entry takes its pages along. */
+  carryPages?(from: EntryRef, to: EntryRef): void;
+  cleared?(): void;
+}

@@ -12,7 +12,9 @@ import type { ArenaOptions } from "../entries/arena.ts";
 import { PARTITIONS, type Stub, type StubOwner } from "../entries/entry-layout.ts";
 import { assertInvariant } from "../entries/errors.ts";
 import { LiveEntries } from "../entries/live-entries.ts";
+import { exactBytes, type EntryMeasure } from "../entries/store.ts";
 import { addToInnerCount, innerEnd, innerPageId } from "./inner-page.ts";
+import { PageGrowth } from "./page-growth.ts";
 
 /**
  * Observes the changes of one tree, identified by its root page. Page numbers are never reused, so a root other than `rootId` means a
@@ -120,6 +122,7 @@ export interface WalkPosition {
 
 export class Pages {
   readonly live: LiveEntries;
+  readonly growth: PageGrowth;
   readonly watchers: TreeWatchers = new TreeWatchers();
   readonly #key: Buffer = Buffer.alloc(PAGE_ID_BYTES);
   /** Increases whenever a page is created or deleted, which accompanies every change to the child offsets of inner pages. */
@@ -143,6 +146,7 @@ export class Pages {
   /** Without `stubs`, no page may be cold. */
   constructor(options: ArenaOptions, stubs?: StubOwner) {
     this.live = new LiveEntries({ hash: hashPageId }, options, stubs);
+    this.growth = new PageGrowth(this.live, (ref) => this.idOf(ref) === BOOKS);
   }
 
   get count(): number {
@@ -231,6 +235,7 @@ export class Pages {
       this.free(id);
       return;
     }
+    if (this.growth.isOn) this.growth.subtract(this.subtreeBytes(id, height, exactBytes));
     this.changes += 1;
     const length = this.live.store.entries.valueLength(this.#openBooks());
     const books = this.live.splice(this.find(BOOKS), length, 0, BURIED_BYTES);
@@ -317,9 +322,9 @@ export class Pages {
   /** Frees about `pagesMax` pages of deleted trees. It runs in apply, so all replicas free the same pages. */
   digest(pagesMax: number): void {
     let left = pagesMax;
-    while (left > 0 && this.hasBuried) {
-      left -= this.#digestOne();
-    }
+    this.growth.without(() => {
+      while (left > 0 && this.hasBuried) left -= this.#digestOne();
+    });
   }
 
   /**
@@ -342,6 +347,15 @@ export class Pages {
       this.bury(child, height - 1);
     }
     return 1 + (height === 1 ? children.length : 0);
+  }
+
+  /** The memory of a page and of all pages below it. */
+  subtreeBytes(id: number, height: number, measure: EntryMeasure): number {
+    let bytes = measure.bytesOf(this.live.store, this.find(id));
+    if (height > 0)
+      for (const child of this.childrenOf(id))
+        bytes += this.subtreeBytes(child, height - 1, measure);
+    return bytes;
   }
 
   childrenOf(id: number): number[] {

@@ -112,14 +112,8 @@ export function treeBytes(
   measure: EntryMeasure,
 ): number {
   if (root.count === 0) return 0;
+  if (!measure.isSampled) return pages.subtreeBytes(root.id, root.height, measure);
   const pageBytes = (id: number): number => measure.bytesOf(pages.live.store, pages.find(id));
-  const subtreeBytes = (id: number, height: number): number =>
-    height === 0
-      ? pageBytes(id)
-      : pages
-          .childrenOf(id)
-          .reduce((sum, child) => sum + subtreeBytes(child, height - 1), pageBytes(id));
-  if (!measure.isSampled) return subtreeBytes(root.id, root.height);
   const path = new TreePath(pages, shape);
   let bytesEach = 0;
   for (let sample = 0; sample < SAMPLES; sample += 1) {

@@ -76,7 +76,11 @@ export class LargeValues {
       } else if (step.kind === StepKind.Finish) {
         ref = this.#finishTrees(ref, step);
       } else {
-        this.#trees.apply(ref, step);
+        try {
+          this.#trees.apply(ref, step);
+        } finally {
+          live.meter?.claimPages?.(ref);
+        }
       }
       isFinished = step.kind === StepKind.Finish;
     }

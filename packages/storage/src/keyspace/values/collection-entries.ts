@@ -199,6 +199,7 @@ export class TreesInValue implements PagedValue {
     const { live } = this.#entries;
     const { entries } = live.store;
     live.prepareWrite(ref);
+    live.meter?.claimPages?.(ref);
     root.write(entries.valueBuffer(ref), entries.valueStart(ref) + place * TREE_ROOT_BYTES);
   }
 }

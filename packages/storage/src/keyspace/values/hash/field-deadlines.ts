@@ -67,6 +67,7 @@ export class FieldCalendar {
   readonly #root: TreeRoot = new TreeRoot();
   readonly #listing: TimedKey = new TimedKey();
   #emptyAtChanges = -1;
+  #nextDue: readonly [database: number, rank: number] = [0, 0];
 
   constructor(live: LiveEntries, pages: Pages) {
     this.#live = live;
@@ -92,6 +93,8 @@ export class FieldCalendar {
   /** Records that a hash's earliest deadline changed from `beforeMs` to `afterMs`. 0 means none. */
   move(ref: EntryRef, beforeMs: number, afterMs: number): void {
     if (beforeMs === afterMs) return;
+    if (this.#pages.growth.isOn)
+      return this.#pages.growth.without(() => this.move(ref, beforeMs, afterMs));
     const database = this.#live.store.entries.databaseOf(ref);
     this.#load(database);
     if (beforeMs !== 0) {
@@ -104,22 +107,27 @@ export class FieldCalendar {
 
   /** Swaps the trees of two databases. */
   exchange(first: number, second: number): void {
-    const { id, height, count } = this.#load(first);
-    this.#load(second);
-    this.#save(first);
-    Object.assign(this.#root, { id, height, count });
-    this.#save(second);
+    this.#pages.growth.without(() => {
+      const { id, height, count } = this.#load(first);
+      this.#load(second);
+      this.#save(first);
+      Object.assign(this.#root, { id, height, count });
+      this.#save(second);
+    });
   }
 
-  /** Visits hashes that have expired fields, until `visit` returns false. */
-  visitDue(nowMs: number, visit: (ref: EntryRef) => boolean): void {
-    for (let database = 0; database < DATABASES; database += 1) {
-      const { count } = this.#load(database);
-      for (let rank = 0; rank < count; rank += 1) {
+  /** Visits hashes that have expired fields, until `visit` returns false. With `continues`, it begins where the last call has ended. */
+  visitDue(nowMs: number, continues: boolean, visit: (ref: EntryRef) => boolean): void {
+    let [database, rank] = continues ? this.#nextDue : [0, 0];
+    this.#nextDue = [0, 0];
+    for (; database < DATABASES; database += 1, rank = 0) {
+      for (const { count } = this.#load(database); rank < count; rank += 1) {
         this.#tree.seek(this.#root, rank);
         const { buffer, keyStart, keyEnd } = this.#tree.at;
         if (timeAt(buffer, keyStart) >= nowMs) break;
-        if (!visit(this.#find(database, buffer, keyStart + TIME_BYTES, keyEnd))) return;
+        if (visit(this.#find(database, buffer, keyStart + TIME_BYTES, keyEnd))) continue;
+        this.#nextDue = [database, rank + 1];
+        return;
       }
     }
   }

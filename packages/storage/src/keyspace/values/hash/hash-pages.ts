@@ -230,6 +230,7 @@ export class FirstFields {
     root.count = this.#count;
     root.write(live.store.entries.valueBuffer(ref), live.store.entries.valueStart(ref));
     const leaf = pages.live.resizeValue(pages.find(root.id), this.#leafBytes);
+    live.meter?.claimPages?.(ref);
     const buffer = pages.live.store.entries.valueBuffer(leaf);
     let at = pages.live.store.entries.valueStart(leaf);
     for (let place = 0; place < this.#count; place += 1) {

@@ -37,6 +37,8 @@ import type { FieldsAndValues } from "../stream/row-writer.ts";
 /** The most expired fields that one write removes from a hash, about 1 ms of work. */
 export const SWEPT_FIELDS_MAX = 200;
 
+const PASSED_HASHES_MAX = 1000;
+
 const NO_RANGE: ByteRange = { buffer: NO_BYTES, start: 0, end: 0 };
 
 const packedRows = new StringRows(0);
@@ -329,15 +331,30 @@ export class Hashes {
     this.#changeDeadline(timeMs);
   }
 
+  /** Whether this hash has expiring fields. `ref` may be 0, or of any type. */
+  hasDeadlines(ref: EntryRef): boolean {
+    return ref !== 0 && this.#entries.live.store.entries.typeByte(ref) === EXPIRING_HASH;
+  }
+
   /** Whether any hash in the keyspace has expiring fields. */
   get haveDeadlines(): boolean {
     return !this.paged.calendar.isEmpty;
   }
 
-  /** Visits hashes with their numbers of expired fields until the total reaches `limit`. Returns the total. */
-  visitDue(nowMs: number, limit: number, visit: (ref: EntryRef, fields: number) => void): number {
+  /**
+   * Visits hashes with their numbers of expired fields until the total reaches `limit`. Returns the total. The hashes that `isKept`
+   * accepts are passed over, up to a limit, after which the next call continues.
+   */
+  visitDue(
+    nowMs: number,
+    limit: number,
+    visit: (ref: EntryRef, fields: number) => void,
+    isKept?: (ref: EntryRef) => boolean,
+  ): number {
     let fields = 0;
-    this.paged.calendar.visitDue(Math.floor(nowMs), (ref) => {
+    let kept = 0;
+    this.paged.calendar.visitDue(Math.floor(nowMs), isKept !== undefined, (ref) => {
+      if (isKept?.(ref) === true) return ++kept < PASSED_HASHES_MAX;
       this.#open(ref, nowMs);
       fields += this.#hidden;
       visit(ref, this.#hidden);
@@ -348,7 +365,7 @@ export class Hashes {
 
   /** Removes up to `SWEPT_FIELDS_MAX` expired fields and returns their number. `ref` may be of any type. */
   sweep(ref: EntryRef, nowMs: number): number {
-    if (this.#entries.live.store.entries.typeByte(ref) !== EXPIRING_HASH) return 0;
+    if (!this.hasDeadlines(ref)) return 0;
     this.#open(ref, nowMs);
     return this.#hidden > 0 ? this.#sweep() : 0;
   }

@@ -122,6 +122,7 @@ export class StreamHead {
     }
     const { ref } = this;
     live.prepareWrite(ref);
+    live.meter?.claimPages?.(ref);
     const buffer = entries.valueBuffer(ref);
     const start = entries.valueStart(ref);
     this.rows.write(buffer, start);

@@ -96,6 +96,7 @@ export class VectorSetHead implements VectorForm {
   write(live: LiveEntries): void {
     const { entries } = live.store;
     this.ref = live.resizeValue(this.ref, VECTOR_SET_HEAD_BYTES);
+    live.meter?.claimPages?.(this.ref);
     const buffer = entries.valueBuffer(this.ref);
     const start = entries.valueStart(this.ref);
     this.names.write(buffer, start);
