@@ -103,6 +103,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
     "test/e2e/shards/{history,large-values,operating,local-clusters,backup,restored-first,semantic-cache,script-messages}",
     "test/e2e/standby/{live-region,one-shard,promotions,shards}",
     "test/e2e/tiering/{bullmq,collections,repair,semantic-cache,shards,spilling}",
+    "test/e2e/tenants/*",
     "test/e2e/peers/{discovery,joining-node,peer-rotation}",
     "test/security/at-rest/cold-values",
     "test/security/tls/{bad-files-boot,bad-files-reload,expiry,handshakes}",
@@ -111,7 +112,7 @@ export const MOVED: Readonly<Record<"ci" | "long", readonly string[]>> = {
 };
 
 const ROOT = join(import.meta.dirname, "..");
-const USES_DEPTH = /from "(?:fast-check|[./]+\/depth\.ts)"/;
+const USES_DEPTH = /from "(?:fast-check|[./]+(?:test\/)?depth\.ts)"/;
 
 const STARTS_PROCESSES = /\/harness\/cluster\.ts"/;
 /** These files start nodes without the end-to-end harness. */

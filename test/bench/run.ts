@@ -55,6 +55,7 @@ const BENCHMARKS: ReadonlyMap<string, readonly [program: string, about: string]>
     "standby",
     ["standby/main.ts", "A standby region 60 ms away: write latency, switch and promotion"],
   ],
+  ["tenants", ["tenants/main.ts", "A BullMQ application beside a second user that misbehaves"]],
   ["tiering", ["tiering/main.ts", "Ten times `maxmemory` on disk, against memory and Kvrocks"]],
   ["vector-sets", ["vector-sets/main.ts", "Vector set searches against Redis 8"]],
   [

@@ -45,8 +45,19 @@ describe.skipIf(mayBeSkipped)("The web console of a three-node cluster", () => {
     const ranking = user.page.getByRole("table", { name: "Keys by Network traffic" });
     await ranking.getByRole("row", { name: "wanted node2, node3" }).waitFor();
     await user.click("Slow log");
-    for (const name of [/node2.*get wanted/, /node3.*get wanted/])
+    for (const name of [/node2.*default.*get wanted/, /node3.*default.*get wanted/])
       await user.page.getByRole("row", { name }).waitFor();
+  });
+
+  it("shows the load of each user over all nodes, and the memory quotas", async () => {
+    await cluster.call(0, "config", "set", "memory-quota", "café:* 1mb");
+    await call(1, "set café:1 x");
+    await cluster.caughtUp();
+    await open("Users");
+    const users = user.page.getByRole("table", { name: "Users" });
+    await users.getByRole("row", { name: /^default [\d,]+ / }).waitFor();
+    const quotas = user.page.getByRole("table", { name: "Memory quotas" });
+    await quotas.getByRole("row", { name: /^café:\* noeviction node\d .* 1 0 0$/ }).waitFor();
   });
 
   it("runs a command on another node, in the database that was selected at the prompt", async () => {

@@ -136,6 +136,7 @@ export class MemoryNode {
           roleChanged: ignore,
           commandThrew: (_name, error) => fail(error),
           keysExpired: ignore,
+          userRuns: (userId) => this.#edge.server.accounts.apply(userId),
           snapshotTaken: unused,
           snapshotInstalled: unused,
           snapshotFailed: fail,

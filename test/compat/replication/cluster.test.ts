@@ -120,7 +120,10 @@ describe.skipIf(missing)("a Redis replica of a cluster that keeps some values on
     const replica = await follow(cluster.nodes[0].port, login);
     await eventually(async () => expect(JSON.stringify(await call("ACL LOG"))).toContain("copier"));
     expect(await replica.session.askOne("DBSIZE")).toBe(0);
+    // Otherwise the permission could arrive between a refused PSYNC and the replica's fallback to SYNC.
+    await replica.session.askOne("REPLICAOF", "NO", "ONE");
     await call("ACL SETUSER copier %R~*");
+    await replica.session.askOne("REPLICAOF", "127.0.0.1", String(cluster.nodes[0].port));
     await caughtUp(at(0), replica.session);
     expect(await call("CLIENT LIST TYPE replica")).toMatch(/flags=S .*user=copier/);
     expect(JSON.stringify(await call("FERRITE.AUDIT RECENT 50"))).toMatch(/psync/i);

@@ -36,7 +36,10 @@ export function simulateTieredMove(seed: number): SimulationResult {
       const isCold = (): boolean => source.leader.replica!.keyspace.cold.segments.sealed.size > 0;
       shards.until("the first segment", isCold);
     });
-    for (const { replica } of shards.nodes) replica!.keyspace.cold.checkInvariants();
+    for (const { replica } of shards.nodes) {
+      replica!.keyspace.cold.checkInvariants();
+      replica!.keyspace.usage.checkInvariants();
+    }
     count("cold values moved to another shard");
     ended.virtualMs = shards.scheduler.nowMs;
     const states = shards.groups.map(({ leader }) => leader.replica!.machine.stateHash());
@@ -58,6 +61,8 @@ function turnOn(shards: SimShards, debugSpillBytes: number): void {
   const settings = [
     ["maxDiskBytes", `${ROOMY_DISK_BYTES}`],
     ["debugSpillBytes", `${debugSpillBytes}`],
+    // This quota refuses nothing, but counts every key.
+    ["memoryQuotas", "* 1000000000 noeviction"],
   ] as const;
   let askedAtMs = -Infinity;
   shards.until("maxdisk", () => {

@@ -409,6 +409,8 @@ function problemOf(report: NodeReport, lagEntries: number): string | null {
   if (report.leaderId === null) return "has no leader";
   if (report.shardProblem !== null) return report.shardProblem;
   if (report.writeRefusal !== null) return `rejects writes: ${report.writeRefusal}`;
+  if (report.memoryRefusal !== null)
+    return `rejects writes that need memory (see \`ferrite doctor\`): ${report.memoryRefusal}`;
   if (lagEntries > LAG_ENTRIES_MAX) return `${lagEntries} entries behind`;
   return certificateProblem(report.certificates);
 }

@@ -191,6 +191,8 @@ export const decodeStatus = mapDecoder((fields) => {
     leaderId: fields.text("leader_id"),
     /** The error that a write through this node would get now, or null. */
     writeRefusal: fields.text("write_refusal"),
+    /** Why writes that need memory fail, or null. */
+    memoryRefusal: fields.text("memory_refusal"),
     commitIndex: fields.number("commit_index") ?? 0,
     appliedIndex: fields.number("applied_index") ?? 0,
     members: fields.list("members", decodeMember),

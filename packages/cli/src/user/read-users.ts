@@ -41,6 +41,8 @@ function decodeUser(name: string, reply: RespValue) {
     /** The limits on concurrent connections and on commands per second apply per node. Null means none. */
     maxClients: fields.number("max-clients"),
     opsPerSec: fields.number("ops-per-sec"),
+    workLimitMs: fields.number("work-limit"),
+    workMsPerSec: fields.number("work-per-sec"),
   };
 }
 

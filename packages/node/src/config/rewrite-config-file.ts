@@ -62,10 +62,10 @@ export function rewritten(file: ConfigFile, config: NodeConfig, host: HostFacts)
     if (setting.secret === true || isSame(field, said, config)) continue;
     const {
       name,
-      kind: { manyWords = false },
+      kind: { manyWords = false, addsUp = false },
     } = setting;
     const values = fileValues(field, config);
-    text.replace({ names: [name, ...acceptedNames(field)], manyWords, values });
+    text.replace({ names: [name, ...acceptedNames(field)], manyWords, addsUp, values });
     said = read();
     if (isSame(field, said, config)) continue;
     // A later include overrides the replaced line.

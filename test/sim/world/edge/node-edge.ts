@@ -161,6 +161,7 @@ export class NodeEdge {
       limits: {
         requestsPerTurnMs: Infinity,
         queuedWorkMsMax: Infinity,
+        sharesTime: false,
         sendingSliceMs: life.self.name === SLOW_SENDER ? 0 : Infinity,
         closingsPerTurnMax: Infinity,
       },

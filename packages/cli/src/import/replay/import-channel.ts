@@ -1,6 +1,6 @@
 /**
  * Writes to the cluster with FERRITE.IMPORT, which applies each request exactly once, however often it is sent. While
- * the channel is open, the cluster removes no expired key.
+ * the channel is open, the cluster removes no expired key that it has written.
  */
 import { randomUUID, randomBytes } from "node:crypto";
 import { refused, Requester } from "../../connection/node-session.ts";
@@ -107,6 +107,7 @@ function hiddenKeyBeside(name: Buffer): Buffer {
 const LANES = 8;
 /** The cluster ends an import that is silent for 15 minutes, and a new shard must learn of it soon. */
 const RENEW_INTERVAL_MS = 5000;
+const RATE_RETRY_MS = 100;
 const END_TIMEOUT_MS = 5000;
 /** A request is closed at the first transaction boundary after this size. */
 const REQUEST_WORDS = 20_000;
@@ -297,7 +298,7 @@ export class ImportChannel {
       this.#freeLanes.pop() ?? (await new Promise<number>((take) => this.#laneWaiters.push(take)));
     try {
       const head: Word[] = ["FERRITE.IMPORT", "APPLY", this.#id, `${lane}`, `${++this.#sequence}`];
-      const [reply] = await shard.ask([head.concat(words)]);
+      const reply = await this.#askWithinRate(shard, head.concat(words));
       return reply instanceof RespError ? reply.text : null;
     } finally {
       const waiter = this.#laneWaiters.shift();
@@ -307,8 +308,19 @@ export class ImportChannel {
   }
 
   async #begin(shard: Requester): Promise<void> {
-    const [reply] = await shard.ask([["FERRITE.IMPORT", this.#opening, this.#id]]);
+    const reply = await this.#askWithinRate(shard, ["FERRITE.IMPORT", this.#opening, this.#id]);
     if (reply instanceof RespError) throw refused(reply);
+  }
+
+  /** Every imported command counts towards the user's `ops-per-sec`, so the import slows down to that rate. */
+  async #askWithinRate(shard: Requester, request: Request): Promise<RespValue> {
+    const { signal } = this.#closed;
+    for (;;) {
+      const [reply] = await shard.ask([request]);
+      const isTooFast = reply instanceof RespError && reply.text.includes("(ops-per-sec)");
+      if (!isTooFast || signal.aborted) return reply;
+      await pause(RATE_RETRY_MS, signal);
+    }
   }
 }
 

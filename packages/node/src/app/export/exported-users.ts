@@ -110,6 +110,8 @@ class UserWriter {
       ...(user.expiresAtMs > 0 ? ["expire-at"] : []),
       ...(user.clientsMax > 0 ? ["max-clients"] : []),
       ...(user.operationsPerSecondMax > 0 ? ["ops-per-sec"] : []),
+      ...(user.workMsMax > 0 ? ["work-limit"] : []),
+      ...(user.workMsPerSecondMax > 0 ? ["work-per-sec"] : []),
       ...(hasDatabases && !canRead(this.#target, DATABASE_RULE_READERS) ? ["db="] : []),
       ...denied.map(({ name }) => `-${name}`),
     ];

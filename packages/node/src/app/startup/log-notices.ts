@@ -2,12 +2,16 @@
 import type { Logger } from "pino";
 import { CLOCK_OFFSET_MS_MAX } from "../../cluster/replica/clocks/majority-clock.ts";
 import { LogLimiter } from "../../platform/logging/log-limiter.ts";
+import type { LongRun } from "../../server/monitoring/user-accounts.ts";
 
 const LOG_INTERVAL_MS = 10_000;
 
 const BY_WORK =
   "the event loop stalled on this node's own work: check SLOWLOG GET on every node for a slow " +
   "command";
+const BY_USER =
+  "the event loop stalled on a slow request of this user: `ferrite doctor` names the request, and " +
+  "the user's work-limit stops such requests earlier";
 const BY_MACHINE =
   "the event loop stalled because the operating system did not run the process: check for CPU " +
   "throttling, swapping or a paused VM";
@@ -19,6 +23,7 @@ export interface StallLoggerOptions {
   readonly monotonicMs: () => number;
   /** The CPU time that this process has used. */
   readonly processorMs: () => number;
+  readonly lastLongRun?: () => LongRun | null;
 }
 
 /** Logs event loop stalls with their likely cause. They explain most elections that the network did not cause. */
@@ -39,10 +44,16 @@ export class StallLogger {
     this.#processorMs = processorMs();
     if (lateMs < electionTimeoutMs / 2) return;
     const workedMs = this.#processorMs - beforeMs;
-    const text = workedMs >= lateMs / 2 ? BY_WORK : BY_MACHINE;
+    // On a busy machine, a slow request gets only a part of the CPU.
+    const run = this.#options.lastLongRun?.() ?? null;
+    const isByUser =
+      run !== null && run.tookMs >= lateMs / 2 && monotonicMs() - run.endedMs <= lateMs;
+    const text = isByUser ? BY_USER : workedMs >= lateMs / 2 ? BY_WORK : BY_MACHINE;
     const passed = this.#limiter.pass(text, monotonicMs());
     if (passed === null) return;
-    logger.warn({ lateMs: Math.round(lateMs), processorMs: Math.round(workedMs), ...passed }, text);
+    const times = { lateMs: Math.round(lateMs), processorMs: Math.round(workedMs) };
+    const user = isByUser ? { user: Buffer.from(run.user, "latin1").toString() } : {};
+    logger.warn({ ...times, ...user, ...passed }, text);
   }
 }
 

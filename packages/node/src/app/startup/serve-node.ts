@@ -117,7 +117,7 @@ function createCheckup(
   node: RunningNode,
   services: () => Pick<
     LiveNode,
-    "answersRefusal" | "externalSentinels" | "misdirectedClient" | "tiering"
+    "answersRefusal" | "externalSentinels" | "misdirectedClient" | "tiering" | "tenants"
   >,
 ): NodeCheckup {
   const { settings, view, atRest, audit, certificates } = node;
@@ -249,6 +249,15 @@ export async function serveNode(
       externalSentinels: server.sentinel.externalMonitors,
       misdirectedClient: server.misdirectedClients.recentAddress,
       tiering: { ...view.tiering(), hitRate: tieringHitRate(server) },
+      tenants: {
+        keyspace: view.keyspace,
+        quotas: view.settings.quotas,
+        memoryRefusal: server.memoryRefusal(),
+        slowCommands: server.watch.slowLog.newest(Infinity),
+        accounts: server.userAccounts(),
+        clusterNowMs: view.logicalNowMs(),
+        monotonicMs: performance.now(),
+      },
     })),
     ending: new ShutdownCommand({ ending: node.ending, draining, delayMs: config.shutdownDelayMs }),
     readiness,
@@ -280,6 +289,8 @@ export async function serveNode(
   replica.machine.changes.changeListener = server.keyEvents;
   replica.readRunner.lookups = server.lookups;
   running.signals.keysExpired = (count) => (server.counters.expiredKeys += count);
+  running.signals.userRuns = (userId) => server.accounts.apply(userId);
+  running.signals.lastLongRun = () => server.accounts.lastLongRun;
   running.signals.keysEvicted = (count) => (server.counters.evictedKeys += count);
   running.signals.delayed = (cause, tookMs) => server.watch.delayed(cause, tookMs);
   followSettings(node, server, access);

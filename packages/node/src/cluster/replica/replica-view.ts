@@ -132,7 +132,10 @@ export interface ReplicaView {
     "all" | "founders" | "change" | "featureLevel" | "alarms" | "goalIndex" | "propose" | "follow"
   >;
   /** The cluster-wide settings. */
-  readonly settings: Pick<ReplicatedSettings, "current" | "defaultConsistency" | "propose">;
+  readonly settings: Pick<
+    ReplicatedSettings,
+    "current" | "quotas" | "defaultConsistency" | "propose"
+  >;
   /** For INFO persistence. */
   snapshotInProgress(): boolean;
   readonly saves: Pick<Saves, "isSaving" | "save" | "facts">;

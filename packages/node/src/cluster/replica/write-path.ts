@@ -1,4 +1,5 @@
 /** The interface through which the RESP server submits reads and writes to the replica. */
+import type { User } from "@ferrite/acl";
 import type { ColdPlace, EntryRef } from "@ferrite/storage";
 import type { NeededValues } from "../../engine/state-machine/needed-values.ts";
 import type { DiskWait } from "../../engine/commands/views/cold-keys.ts";
@@ -15,6 +16,8 @@ export interface Reader extends SearchReader {
   /** The read does not update the LRU or LFU data of its keys (CLIENT NO-TOUCH). */
   readonly noTouch: boolean;
   readonly database: number;
+  /** Absent if the node reads for itself. */
+  readonly access?: { readonly user: User | null };
   /** Absent outside a transaction. */
   readonly queuedRead?: QueuedRead | undefined;
 }

@@ -9,6 +9,8 @@ export interface NamedValues {
   /** The setting's name, followed by its aliases. */
   readonly names: readonly string[];
   readonly manyWords: boolean;
+  /** Whether all lines of the setting have an effect, and not only the last. */
+  readonly addsUp: boolean;
   /** One value per line. */
   readonly values: readonly string[];
 }
@@ -33,13 +35,13 @@ export class ConfigText {
   }
 
   /**
-   * A single value replaces the last line of the setting, which is the effective one. Several values replace the lines
+   * A value replaces the last line of the setting, which is the effective one. Values that add up replace the lines
    * in order, and surplus lines are emptied. Line numbers do not change.
    */
   replace(setting: NamedValues): void {
     const places = this.#placesOf(setting);
-    const { names, values } = setting;
-    const used = values.length === 1 ? places.slice(-1) : places;
+    const { names, values, addsUp } = setting;
+    const used = values.length === 1 && !addsUp ? places.slice(-1) : places;
     for (const [order, { index, start, end }] of used.entries()) {
       const line = this.#lines[index];
       const value = values[order];

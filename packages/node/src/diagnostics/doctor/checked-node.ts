@@ -1,6 +1,10 @@
 /** The input of the checks: a node's configuration and, if it is running, its state. */
 import type { X509Certificate } from "node:crypto";
 import type { UserTable } from "@ferrite/acl";
+import type { KeyspaceApi } from "@ferrite/storage";
+import type { MemoryQuotas } from "../../engine/commands/memory-quotas.ts";
+import type { SlowCommand } from "../../server/monitoring/slow-log.ts";
+import type { UserAccount } from "../../server/monitoring/user-accounts.ts";
 import type { CredentialHealth } from "../../platform/tls/live-credentials.ts";
 import type { AtRestView } from "../../security/encryption-at-rest/at-rest-view.ts";
 import type { AuditView } from "../../security/audit/audit-log-view.ts";
@@ -14,6 +18,18 @@ export interface CheckedNode {
   readonly config: NodeConfig;
   /** Null if the node is not running. */
   readonly live: LiveNode | null;
+}
+
+export interface TenantFacts {
+  readonly keyspace: KeyspaceApi;
+  readonly quotas: MemoryQuotas;
+  /** The error that every write gets now if it needs memory, or null. */
+  readonly memoryRefusal: string | null;
+  /** Newest first. */
+  readonly slowCommands: readonly SlowCommand[];
+  readonly accounts: readonly UserAccount[];
+  readonly clusterNowMs: number;
+  readonly monotonicMs: number;
 }
 
 export interface LiveNode {
@@ -45,6 +61,7 @@ export interface LiveNode {
   readonly externalSentinels: number;
   /** The address of a cluster client that has recently been refused on a standalone port, or null. */
   readonly misdirectedClient: string | null;
+  readonly tenants: TenantFacts;
   readonly nowMs: number;
 }
 

@@ -11,6 +11,7 @@ import { unknown } from "./results.ts";
 import { securityChecks } from "./security-checks.ts";
 import { serviceChecks } from "./service-checks.ts";
 import { settingChecks } from "./setting-checks.ts";
+import { tenantChecks } from "./tenant-checks.ts";
 
 type Group = (node: CheckedNode) => readonly CheckResult[] | Promise<readonly CheckResult[]>;
 
@@ -21,6 +22,7 @@ const HEALTH: Readonly<Record<string, Group>> = {
   names: nameChecks,
   services: serviceChecks,
   settings: settingChecks,
+  tenants: tenantChecks,
 };
 
 /** A call to a disk or a DNS server may never return. */

@@ -13,6 +13,7 @@ import { registerMetrics } from "./metric.ts";
 import { registerProcessMetrics } from "./process-metrics.ts";
 import { raftMetrics, type RaftMetricsSource } from "./raft-metrics.ts";
 import { shardMetrics, type ShardMetricsSource } from "./shard-metrics.ts";
+import { tenantMetrics, type TenantMetricsSource } from "./tenant-metrics.ts";
 import type { ElementIndex } from "../../search/vector-set-index/element-index.ts";
 import type { DocumentIndexes } from "../../search/document-index/document-indexes.ts";
 import type { SemanticCacheFacts } from "../../search/semantic-cache/cache-index.ts";
@@ -21,6 +22,7 @@ export interface MetricsSources {
   readonly replica: RaftMetricsSource & storage.TieringMetricsSource;
   readonly server: server.ServerMetricsSource & { readonly pubsub: server.PubSubMetricsSource };
   readonly keyspace: storage.KeyspaceMetricsSource;
+  readonly tenants: TenantMetricsSource;
   readonly logins: security.AuthMetricsSource;
   readonly access: security.AccessMetricsSource;
   readonly audit: security.AuditMetricsSource;
@@ -56,6 +58,7 @@ export function createMetricsRegistry(sources: MetricsSources): Registry {
     ...server.pubsubMetrics(sources.server.pubsub),
     ...storage.keyspaceMetrics(sources.keyspace),
     ...storage.tieringMetrics(sources.replica),
+    ...tenantMetrics(sources.tenants),
     ...security.authMetrics(sources.logins),
     ...security.accessMetrics(sources.access),
     ...security.auditMetrics(sources.audit),

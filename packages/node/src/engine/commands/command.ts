@@ -2,6 +2,7 @@
  * The types that define a command. The specification is data, which COMMAND, key extraction and the ACL read; `run` is
  * the behaviour. Commands are declared with `builders.ts` and collected in `server/commands/all-commands.ts`.
  */
+import type { User } from "@ferrite/acl";
 import type { OlderRedis } from "../replay/older-redis.ts";
 import type { KeyspaceApi } from "@ferrite/storage";
 import type { Argv } from "../resp/argv.ts";
@@ -286,6 +287,8 @@ export interface KeyContext {
   readonly reader?: SearchReader | undefined;
   /** The setting `search-default-dialect`; absent in writes and scripts. */
   readonly searchDialect?: number | undefined;
+  /** Absent if a node runs the command for itself. */
+  readonly user?: User | undefined;
   /** Which keys belong to this shard. */
   readonly slots?: SlotOwnership | undefined;
 }

@@ -34,7 +34,9 @@ const SHARED = {
 const begin: WriteCommand = write("ferrite.import|begin", IMPORT, {
   cost: basicCost,
   ...SHARED,
-  summary: "Begins an import, during which expired keys are hidden but not removed",
+  summary:
+    "Begins an import, during which the keys that it writes are hidden when they expire, but not removed",
+  flags: ["admin", "noscript"],
   syntax: "id",
 });
 
@@ -63,6 +65,7 @@ const apply: WriteCommand = write("ferrite.import|apply", IMPORT, {
   summary: "Runs the writes of another server at most once, and either all of them or none",
   complexity: "Depends on the commands",
   arity: -FIRST_COMMAND,
+  categories: ["dangerous"],
   flags: ["write", "denyoom", "noscript"],
   syntax: "id lane:integer sequence:integer <command: count:integer word...>...",
 });
@@ -83,7 +86,7 @@ const scanAll: ReadCommand = read("ferrite.import|scan", IMPORT, {
   tips: ["nondeterministic_output"],
   cost: (estimate) => addScan(estimate, estimate.keyspace.size, 3),
   run(context) {
-    const { argv: given, reply, keyspace, searchIndexes, slots } = context;
+    const { argv: given, reply, keyspace, searchIndexes, slots, user } = context;
     const argv = new Argv();
     argv.reset(given.buffer);
     for (let index = 1; index < given.count; index++) {
@@ -91,7 +94,7 @@ const scanAll: ReadCommand = read("ferrite.import|scan", IMPORT, {
     }
     const random = (): number => context.random();
     const time = { nowMs: BEFORE_EXPIRY_MS, nowMicroseconds: () => context.nowMicroseconds() };
-    scan.run({ argv, reply, keyspace, searchIndexes, slots, random, ...time });
+    scan.run({ argv, reply, keyspace, searchIndexes, slots, user, random, ...time });
   },
 });
 
@@ -109,7 +112,7 @@ export const ferriteImport: ContainerCommand = container("ferrite.import", IMPOR
           "APPLY <id> <lane> <sequence> [<count> <word> ...] ...",
           "    Run the writes of another server at most once.",
           "BEGIN <id>",
-          "    Begin an import, during which expired keys are not removed.",
+          "    Begin an import, during which its expired keys are not removed.",
           "END <id>",
           "    End an import.",
           "IF <key> <shard> <changes> <exists>",
@@ -150,6 +153,14 @@ export function forEachImported(
     visit(at);
   }
   return true;
+}
+
+/** The number of commands that a request stands for. It is 1, except for an APPLY with several. */
+export function commandCountOf(command: CommandFacts, request: Argv): number {
+  if (command.group !== "ferrite" || command.name !== apply.name) return 1;
+  let count = 0;
+  forEachImported(request, new Argv(), () => count++);
+  return Math.max(count, 1);
 }
 
 /** The reply of APPLY lists at most this many failed commands, with this much of each error. */

@@ -47,10 +47,12 @@ export interface DeclaredSettings extends Readonly<CollectionLimits> {
   readonly replicatesJson: "no" | "yes";
   readonly allowsIncompleteReplicas: "no" | "yes";
   readonly isReadOnly: "no" | "yes";
+  /** See quota-text.ts. */
+  readonly memoryQuotas: string;
 }
 
 export type SettingValues =
-  | { readonly kind: "count" }
+  | { readonly kind: "count" | "quotas" }
   | { readonly kind: "integer" | "bytes"; readonly min: number; readonly max: number }
   | {
       readonly kind: "choice";
@@ -297,5 +299,15 @@ export const SETTING_DECLARATIONS: {
     about:
       "Whether write commands, and scripts that may write, fail with READONLY. Keys still expire. " +
       "`ferrite import` sets it on the cluster that a cutover has replaced.",
+  },
+  memoryQuotas: {
+    name: "memory-quota",
+    level: LEVEL_0_5,
+    values: { kind: "quotas" },
+    default: "",
+    about:
+      "Limits the memory of the keys with a prefix or in a database, such as `shop:* 1gb` or " +
+      "`db1 256mb allkeys-lru`. Without a policy, writes to a full quota fail with OOM. A file may have " +
+      "several lines, and `CONFIG SET` replaces the whole list.",
   },
 };

@@ -171,6 +171,21 @@ export const hasConditionalImports: Rule = (level) => level >= LEVEL_0_5;
 /** An expiry of 16 digits is stored as given. Before, it became the latest possible time. */
 export const keepsLongExpiries: ReplyRule = (level = FEATURE_LEVEL_MAX) => level >= LEVEL_0_5;
 
+/** Users have the rules `work-limit` and `work-per-sec`, and a request that exhausts its work lowers the limit of its successors in the entry. */
+export const hasWorkRules: Rule = (level) => level >= LEVEL_0_5;
+
+/** SCAN, KEYS and RANDOMKEY return only the keys that match a pattern of the user. */
+export const listsOwnKeys: ReplyRule = (level = FEATURE_LEVEL_MAX) => level >= LEVEL_0_5;
+
+/** A function library belongs to the user who loaded it. */
+export const hasLibraryOwners: Rule = (level) => level >= LEVEL_0_5;
+
+/** A write is charged for the deadlines of expiring fields, and for the names that it handles once per element. */
+export const chargesNames: Rule = (level) => level >= LEVEL_0_5;
+
+/** FERRITE.IMPORT is administrative, and an import keeps only the expired keys that it has written. Before, it kept all. */
+export const confinesImports: Rule = (level) => level >= LEVEL_0_5;
+
 // Until release 0.3.0.
 
 /** A script is stopped after the steps of the former setting `lua-step-limit`. */

@@ -1,4 +1,5 @@
 /** The context of write commands in apply. Time and randomness come from the log entry, so they are equal on every node. */
+import type { User } from "@ferrite/acl";
 import type { KeyspaceApi, Restorable } from "@ferrite/storage";
 import type { LookupCounters, WriteContext } from "../commands/command.ts";
 import type { Computations } from "../commands/computations.ts";
@@ -147,6 +148,10 @@ export class ApplyContext implements WriteContext, Restorable {
     this.commandStart = renamesEnd(buffer, renamesAt, end);
     this.renames = renamesIn(buffer, renamesAt, this.commandStart);
     return this.commandStart;
+  }
+
+  get user(): User | undefined {
+    return this.#budget.user;
   }
 
   get effects(): ChangeFeed | null {

@@ -25,6 +25,8 @@ export interface ApplyListener {
   /** Called with the cause before the keys of an expiry or eviction entry are removed, and with null afterwards. */
   removing?(cause: "expire-cycle" | "eviction-cycle" | null): void;
   evicted?(count: number): void;
+  /** The records that follow are this user's, until the next call. Null: apply runs no user's records. */
+  userRuns?(userId: number | null): void;
   /** Called right after the users change, before any later record runs. */
   usersChanged(change: UsersChange, index: Index): void;
   /**

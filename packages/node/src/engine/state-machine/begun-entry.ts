@@ -34,6 +34,8 @@ export interface BegunEntry {
   reply: Reply | null;
   /** The client of the last record, if the reads that it has sent behind that write wait for the disk. */
   readingClient: WriteClient | null;
+  /** By user ID, how many requests have exhausted their work (`Budget.overruns`). */
+  overruns: Map<number, number> | null;
 }
 
 export function beginEntry(
@@ -50,6 +52,7 @@ export function beginEntry(
     awaited: null,
     reply: null,
     readingClient: null,
+    overruns: null,
   };
 }
 

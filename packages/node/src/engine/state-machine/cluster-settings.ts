@@ -17,6 +17,8 @@ import {
   STORED_FIELDS,
   OPTIONAL_FIELDS,
 } from "../commands/agreed-settings.ts";
+import { MemoryQuotas } from "../commands/memory-quotas.ts";
+import { readQuotas, type QuotaLimit } from "../commands/quota-text.ts";
 import { LEVEL_0_1 } from "../feature-level.ts";
 
 const INITIAL: AgreedSettings = initialAgreedSettings();
@@ -32,7 +34,8 @@ export interface ClusterSettingsRecord {
 type Change = readonly [keyof AgreedSettings, number | string];
 
 export class ClusterSettings {
-  readonly #keyspace: Pick<KeyspaceApi, "limits" | "countsUses" | "cold">;
+  readonly quotas: MemoryQuotas;
+  readonly #keyspace: KeyspaceApi;
   /** Each change replaces this object. */
   current: AgreedSettings = INITIAL;
   /** Counts the changes in this Raft group. It is 0 until the group has committed its initial settings. */
@@ -43,8 +46,9 @@ export class ClusterSettings {
   /** Called after each change of `current`, inside apply. */
   onChanged: () => void = () => undefined;
 
-  constructor(keyspace: Pick<KeyspaceApi, "limits" | "countsUses" | "cold">) {
+  constructor(keyspace: KeyspaceApi) {
     this.#keyspace = keyspace;
+    this.quotas = new MemoryQuotas(keyspace);
   }
 
   /** `words` alternates names and values. Applies all of them, or none and returns an error. */
@@ -156,7 +160,9 @@ export class ClusterSettings {
   #take(changes: readonly Change[]): void {
     this.current = { ...this.current, ...Object.fromEntries(changes) };
     for (const limit of COLLECTION_LIMITS) this.#keyspace.limits[limit] = this.current[limit];
-    this.#keyspace.countsUses = this.current.maxMemoryPolicy.endsWith("-lfu");
+    this.quotas.take(readQuotas(this.current.memoryQuotas) as readonly QuotaLimit[]);
+    const policies = [this.current.maxMemoryPolicy, ...this.quotas.all.map(({ policy }) => policy)];
+    this.#keyspace.countsUses = policies.some((policy) => policy.endsWith("-lfu"));
     this.onChanged();
   }
 }
@@ -179,6 +185,8 @@ function readValue(field: keyof AgreedSettings, text: string | undefined): numbe
   if (field === "appliedEdit") return text ?? null;
   const declared =
     field === "keyspaceEvents" || field === "maxMemoryBytes" ? null : declarationOf(field);
+  if (declared?.values.kind === "quotas")
+    return text === undefined || typeof readQuotas(text) === "string" ? null : text;
   if (declared?.values.kind === "choice") {
     const { words, aliases = {} } = declared.values;
     return (

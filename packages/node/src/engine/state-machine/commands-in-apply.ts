@@ -13,18 +13,20 @@ import type { ClusterSettings } from "./cluster-settings.ts";
 import { ownMemoryError } from "./errors.ts";
 import { mayReadCold } from "./needed-values.ts";
 import type { Waiter } from "./waiting-clients.ts";
-import type { Asker, WriteCheck } from "./write-check.ts";
+import type { Asker } from "./write-check.ts";
 import type { WriteClient } from "./write-client.ts";
 import { OverBudget } from "../commands/views/budget-view.ts";
 import type { UnnamedKeysView } from "../commands/views/unnamed-keys-view.ts";
-import { admitWrite, refuseSlot } from "./slot-check.ts";
+import type { Budget } from "./budget/budget.ts";
+import { admitKeys, admitWrite, refuseSlot } from "./slot-check.ts";
 import { applyImport, type ImportsInApplyParts } from "./imports-in-apply.ts";
 
 const READ_ONLY = "READONLY the cluster accepts no writes, because its setting read-only is yes";
 
 export interface CommandsInApplyParts extends ImportsInApplyParts {
-  readonly settings: Pick<ClusterSettings, "current">;
+  readonly settings: Pick<ClusterSettings, "current" | "quotas">;
   readonly listener: ApplyListener;
+  readonly budget: Budget;
   /** Whether `denyoom` commands are rejected when the keyspace is full. */
   readonly refusesWhenFull: boolean;
 }
@@ -83,12 +85,12 @@ export class CommandsInApply {
     client: WriteClient | undefined,
     asker: Asker,
   ): void {
-    const { keyspace, check, shards } = this.#parts;
+    const { keyspace, check, shards, settings } = this.#parts;
     const { argv, reply, nowMs, budget } = context;
     context.userId = asker.recordUserId;
     context.client = client;
     context.unnamedKeys =
-      command.keySpecs.length === 0 ? unnamedKeysOf(command, context, check) : undefined;
+      command.keySpecs.length === 0 ? unnamedKeysOf(command, context, this.#parts) : undefined;
     const refusal = check.refusal(asker, nowMs, command, argv);
     if (refusal !== null) {
       client?.writeDenied?.(command, refusal);
@@ -98,7 +100,7 @@ export class CommandsInApply {
       ? admitWrite(shards, command, argv, keyspace.database)
       : null;
     if (misplaced !== null) return refuseSlot(misplaced, reply, client, this.#parts.reader);
-    if (this.#parts.settings.current.isReadOnly === "yes") return reply.error(READ_ONLY);
+    if (settings.current.isReadOnly === "yes") return reply.error(READ_ONLY);
     keyspace.makeRoom();
     // The client's node checks this too, but cannot account for writes in flight.
     if (isFull(keyspace) && command.flags.includes("denyoom") && this.#parts.refusesWhenFull) {
@@ -107,6 +109,7 @@ export class CommandsInApply {
     }
     try {
       budget?.admit(command.cost, argv, nowMs);
+      if (settings.quotas.all.length > 0) this.#checkQuotas(command, context);
       command.run(context);
       context.effects?.ran(command, context);
       budget?.settle();
@@ -116,6 +119,16 @@ export class CommandsInApply {
       if (keyspace.journal.isOpen) throw stopFor(command, error, this.#parts.listener);
       threw(command, error, context, this.#parts.listener);
     }
+  }
+
+  /** @throws OverBudget */
+  #checkQuotas(command: WriteCommand, context: ApplyContext): void {
+    const { quotas } = this.#parts.settings;
+    const refusal = command.flags.includes("denyoom")
+      ? (quotas.fullRefusal(command, context) ??
+        quotas.excessRefusal(command, context, context.budget!.storedBytes))
+      : quotas.transferRefusal(command, context);
+    if (refusal !== null) throw refusal;
   }
 
   /**
@@ -155,14 +168,23 @@ export class CommandsInApply {
     if (misplaced !== null) return refuseSlot(misplaced, reply, undefined, this.#parts.reader);
     keyspace.makeRoom();
     if (isFull(keyspace) && command.flags.includes("denyoom")) return reply.error(KEYSPACE_FULL);
+    const { budget: shared } = this.#parts;
+    const { user, overruns } = shared;
+    shared.user = check.user(userId);
+    shared.overruns = 0;
     try {
       budget?.begin();
       budget?.admit(command.cost, argv, nowMs);
+      if (this.#parts.settings.quotas.all.length > 0) this.#checkQuotas(command, context);
       command.waits!.serve(context, index);
       context.effects?.ran(command, context);
       context.effects?.endRequest();
     } catch (error) {
       threw(command, error, context, this.#parts.listener);
+    } finally {
+      shared.user = user;
+      shared.overruns = overruns;
+      shared.hasOverrun = false;
     }
   }
 }
@@ -170,9 +192,12 @@ export class CommandsInApply {
 function unnamedKeysOf(
   command: WriteCommand,
   { changes, client, userId }: ApplyContext,
-  check: WriteCheck,
+  { check, shards }: CommandsInApplyParts,
 ): UnnamedKeysView {
   return {
+    writable: () => check.writableKeys(userId, command),
+    mayRun: (name) => check.mayRun(userId, name),
+    admitSlots: (keys) => !shards.isSharded || admitKeys(shards, keys),
     refusal: (prefixes, access) => {
       const refusal = check.prefixRefusal(userId, command, prefixes, access);
       if (refusal !== null) client?.writeDenied?.(command, refusal);

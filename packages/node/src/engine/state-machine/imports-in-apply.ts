@@ -1,5 +1,5 @@
 /** Applies FERRITE.IMPORT. See "Imports" in DESIGN.md. */
-import type { Keyspace } from "@ferrite/storage";
+import { DATABASES, type Keyspace } from "@ferrite/storage";
 import { selectedDatabase } from "../commands/arguments/database.ts";
 import { parseSmallInteger } from "../commands/arguments/integer.ts";
 import type { WriteCommand } from "../commands/command.ts";
@@ -11,86 +11,27 @@ import {
   ImportFailures,
 } from "../commands/import.ts";
 import { extractKeys } from "../commands/registry/key-extraction.ts";
-import { hasConditionalImports } from "../replay/level-rules.ts";
+import { confinesImports, hasConditionalImports } from "../replay/level-rules.ts";
 import { Argv } from "../resp/argv.ts";
 import { SilentReply } from "../resp/reply.ts";
 import type { ApplyContext } from "./apply-context.ts";
 import { RequestStopped, UNDONE, type AtomicRequests } from "./atomic-requests.ts";
 import type { Asker, WriteCheck } from "./write-check.ts";
 import type { WriteClient, WriteLookup } from "./write-client.ts";
+import type { MemoryQuotas } from "../commands/memory-quotas.ts";
+import {
+  IMPORT_LANES,
+  importedName,
+  IMPORTS_MAX,
+  mayExpire,
+  type ImportTable,
+  type RunningImport,
+} from "./import-table.ts";
 import type { BatchReader } from "./batch.ts";
 import type { ShardState } from "../shards/shard-state.ts";
 import { FIRST_SHARD } from "../shards/slot-map.ts";
 
-/** An import that has sent nothing for this long is over. The importer retries for ten minutes during an outage. */
-export const IMPORT_IDLE_MS_MAX: number = 15 * 60_000;
-export const IMPORTS_MAX = 64;
 export const IMPORT_ID_BYTES_MAX = 64;
-/** The number of requests that one import can have in flight. */
-export const IMPORT_LANES = 8;
-
-export interface RunningImport {
-  readonly id: string;
-  untilMs: number;
-  evictedKeys: number;
-  /** The latest sequence number of each lane. It is negative if that request was refused. */
-  readonly sequences: number[];
-}
-
-/** The imports that are running. */
-export class ImportTable {
-  #imports: RunningImport[] = [];
-
-  /** Whether expired keys and fields must be kept at this time. */
-  keepsExpired(nowMs: number): boolean {
-    return this.#imports.some(({ untilMs }) => untilMs >= nowMs);
-  }
-
-  /** Returns the import and extends its life, or returns undefined if it is not running. */
-  renew(id: string, nowMs: number): RunningImport | undefined {
-    this.#imports = this.#imports.filter(({ untilMs }) => untilMs >= nowMs);
-    const running = this.#imports.find((each) => each.id === id);
-    if (running !== undefined) running.untilMs = nowMs + IMPORT_IDLE_MS_MAX;
-    return running;
-  }
-
-  /** Returns false if too many imports are running. */
-  begin(id: string, nowMs: number): boolean {
-    if (this.renew(id, nowMs) !== undefined) return true;
-    if (this.#imports.length === IMPORTS_MAX) return false;
-    const sequences = Array.from({ length: IMPORT_LANES }, () => 0);
-    this.#imports.push({ id, untilMs: nowMs + IMPORT_IDLE_MS_MAX, evictedKeys: 0, sequences });
-    return true;
-  }
-
-  end(ended: RunningImport): void {
-    this.#imports = this.#imports.filter((each) => each !== ended);
-  }
-
-  countEvicted(keys: number): void {
-    for (const running of this.#imports) running.evictedKeys += keys;
-  }
-
-  /** Null if there is no import. */
-  record(): readonly RunningImport[] | null {
-    return this.#imports.length === 0 ? null : this.#imports.map(copyOf);
-  }
-
-  /** @throws RangeError for a malformed record */
-  restore(record: readonly RunningImport[] | null): void {
-    const imports = (record ?? []).map(copyOf);
-    for (const { id, untilMs, evictedKeys, sequences } of imports) {
-      const areNumbers = [untilMs, evictedKeys, ...sequences].every(Number.isFinite);
-      if (typeof id === "string" && sequences.length === IMPORT_LANES && areNumbers) continue;
-      throw new RangeError("an import is malformed");
-    }
-    this.#imports = imports;
-  }
-}
-
-function copyOf({ id, untilMs, evictedKeys, sequences }: RunningImport): RunningImport {
-  return { id, untilMs, evictedKeys, sequences: [...sequences] };
-}
 
 const NOT_RUNNING = "ERR the import has ended, or the cluster has not heard from it for too long";
 const NOT_APPLIED = "NOTAPPLIED the request with this sequence number was refused";
@@ -105,6 +46,7 @@ export interface ImportsInApplyParts {
   readonly atomic: AtomicRequests;
   readonly imports: ImportTable;
   readonly shards: ShardState;
+  readonly settings: { readonly quotas: MemoryQuotas };
   /** Positioned at the current record, which names the user. */
   readonly reader: BatchReader;
 }
@@ -130,7 +72,11 @@ export function applyImport(
 ): void {
   const { imports, check, reader } = parts;
   const { argv, reply, nowMs, client } = context;
-  const refusal = check.refusal(reader, nowMs, command, argv);
+  const isConfined = confinesImports(context.featureLevel);
+  // The rules of earlier releases put the command into other categories, and each imported command is checked anyway.
+  const refusal = isConfined
+    ? check.refusal(reader, nowMs, command, argv)
+    : check.absenceRefusal(reader.recordUserId, nowMs);
   if (refusal !== null) {
     client?.writeDenied?.(command, refusal);
     return reply.error(refusal);
@@ -141,7 +87,7 @@ export function applyImport(
   }
   const id = argv.latin1(2);
   if (argv.isWord(1, "BEGIN") || argv.isWord(1, "UNDO")) {
-    if (imports.begin(id, nowMs)) return reply.ok();
+    if (imports.begin(id, nowMs, isConfined)) return reply.ok();
     return reply.error(`ERR ${IMPORTS_MAX} imports are running already`);
   }
   const running = imports.renew(id, nowMs);
@@ -156,7 +102,7 @@ export function applyImport(
   if (!(lane >= 0 && lane < IMPORT_LANES && sequence > 0)) return reply.error(SYNTAX_ERROR);
   const { sequences } = running;
   if (sequence > Math.abs(sequences[lane])) {
-    const error = applyAtomically(parts, context, runWrite);
+    const error = applyAtomically(parts, context, running, runWrite);
     sequences[lane] = error === null ? sequence : -sequence;
     if (error !== null) return reply.error(error);
   }
@@ -167,12 +113,44 @@ export function applyImport(
 function applyAtomically(
   parts: ImportsInApplyParts,
   context: ApplyContext,
+  running: RunningImport,
   runWrite: RunWrite,
 ): string | null {
   const { atomic, reader } = parts;
   context.budget!.beginTransaction(reader.recordEnd - reader.recordStart);
-  const refusal = atomic.run(context, () => applyAll(parts, context, runWrite));
-  return refusal === null ? null : refusal + UNDONE;
+  const written: string[] = [];
+  const runAndNote: RunWrite = (command) => {
+    runWrite(command);
+    for (const name of namesToKeep(parts, command, context.argv)) written.push(name);
+  };
+  const refusal = atomic.run(context, () => applyAll(parts, context, runAndNote));
+  if (refusal !== null) return refusal + UNDONE;
+  for (const name of written) running.names?.add(name);
+  return null;
+}
+
+/** The keys of a finished command that expiry or a quota's eviction could remove. */
+function namesToKeep(
+  { keyspace, settings }: ImportsInApplyParts,
+  command: WriteCommand,
+  argv: Argv,
+): string[] {
+  const selected = keyspace.database;
+  const mask = command.databasesOf?.(argv, 1 << selected) ?? 1 << selected;
+  const names: string[] = [];
+  for (let database = 0; database < DATABASES; database++) {
+    if ((mask & (1 << database)) === 0) continue;
+    keyspace.database = database;
+    for (const { index } of extractKeys(command, argv) ?? []) {
+      const key = [argv.buffer, argv.starts[index], argv.ends[index]] as const;
+      const ref = keyspace.find(...key, BEFORE_EXPIRY_MS);
+      if (ref === 0) continue;
+      const mayBeEvicted = (settings.quotas.ofEntry(ref)?.policy ?? "noeviction") !== "noeviction";
+      if (mayBeEvicted || mayExpire(keyspace, ref)) names.push(importedName(database, ...key));
+    }
+  }
+  keyspace.database = selected;
+  return names;
 }
 
 /** @throws RequestStopped if any command has failed */

@@ -7,7 +7,6 @@ import type { EvictionPolicy } from "../commands/setting-declarations.ts";
 import { isVolatileOnly } from "../commands/memory-refusals.ts";
 import { KeyEvent } from "../commands/key-event.ts";
 import { BatchKind, type BatchReader } from "./batch.ts";
-import type { KeyChanges } from "./key-changes.ts";
 import { SlotState } from "../shards/shard-state.ts";
 import { slotOf } from "../shards/slots.ts";
 import type { BegunEntry } from "./begun-entry.ts";
@@ -21,25 +20,22 @@ interface ExpiryProgress {
 
 /** Applies a batch of kind "expiry" or "eviction" from the reader's position on. @throws ValueAwaited */
 export function applyRemovals(machine: ReplicatedState, begun: BegunEntry): void {
-  const { keyspace, changes, shards, timeMs, reader, listener } = machine;
+  const { keyspace, reader, listener } = machine;
   const progress = {
     begun,
     attempt: (step: () => void) => machine.atomic.runStep(machine.context, step),
   };
-  const { maxMemoryPolicy: policy } = machine.settings.current;
   const isExpiry = reader.kind === BatchKind.Expiry;
   let evicted = 0;
   keyspace.database = reader.database;
   listener.removing?.(isExpiry ? "expire-cycle" : "eviction-cycle");
   try {
-    if (isExpiry)
-      applyExpiry(keyspace, reader, { timeMs: machine.expiryTimeMs, changes }, progress);
-    else evicted = applyEviction(keyspace, reader, { policy, timeMs, changes, shards });
+    if (isExpiry) applyExpiry(keyspace, reader, machine, progress);
+    else evicted = applyEviction(keyspace, reader, machine);
   } finally {
     listener.removing?.(null);
   }
   keyspace.database = 0;
-  machine.imports.countEvicted(evicted);
   if (evicted > 0) listener.evicted?.(evicted);
 }
 
@@ -47,11 +43,12 @@ export function applyRemovals(machine: ReplicatedState, begun: BegunEntry): void
 export function applyExpiry(
   keyspace: Keyspace,
   reader: BatchReader,
-  { timeMs, changes }: { readonly timeMs: number; readonly changes: KeyChanges },
+  { timeMs, changes, imports }: Pick<ReplicatedState, "timeMs" | "changes" | "imports">,
   { begun, attempt }: ExpiryProgress,
 ): void {
   for (; reader.next(); begun.ran++) {
     const { buffer, recordStart, recordEnd } = reader;
+    if (imports.keeps(timeMs, keyspace.database, buffer, recordStart, recordEnd)) continue;
     const living = keyspace.find(buffer, recordStart, recordEnd, timeMs);
     // The keyspace notifies `changes` itself, as it does when a write replaces an expired key.
     if (living === 0) keyspace.remove(buffer, recordStart, recordEnd, timeMs);
@@ -67,17 +64,16 @@ export function applyExpiry(
 }
 
 /**
- * Removes the named keys if the current cluster-wide `policy` allows it, and returns their number. Each key also frees part of the memory
- * of deleted large collections; an entry without keys does only that.
+ * Removes the named keys that the cluster's policy or that of their quota now allows, and returns their number. Each key also frees part of
+ * the memory of deleted large collections; an entry without keys does only that.
  */
 export function applyEviction(
   keyspace: Keyspace,
   reader: BatchReader,
-  parts: Pick<ReplicatedState, "timeMs" | "changes" | "shards"> & {
-    readonly policy: EvictionPolicy;
-  },
+  parts: Pick<ReplicatedState, "settings" | "imports" | "timeMs" | "changes" | "shards">,
 ): number {
-  const { policy, timeMs, changes, shards } = parts;
+  const { settings, imports, timeMs, changes, shards } = parts;
+  const { database } = keyspace;
   let removed = 0;
   keyspace.makeRoom();
   while (reader.next()) {
@@ -85,8 +81,10 @@ export function applyEviction(
     const { buffer, recordStart, recordEnd } = reader;
     const ref = keyspace.find(buffer, recordStart, recordEnd, timeMs);
     // A client may have removed the key's TTL since the leader chose it.
-    const stays = ref !== 0 && isVolatileOnly(policy) && keyspace.expireAtMs(ref) === 0;
-    if (policy === "noeviction" || stays) continue;
+    const isLasting = ref !== 0 && keyspace.expireAtMs(ref) === 0;
+    const quota = settings.quotas.of(database, buffer, recordStart, recordEnd);
+    const byCluster = evicts(settings.current.maxMemoryPolicy, isLasting);
+    if (!byCluster && !evicts(quota?.policy ?? "noeviction", isLasting)) continue;
     const state = shards.isSharded ? shards.stateOf(slotOf(buffer, recordStart, recordEnd)) : null;
     if (state === SlotState.Frozen) continue;
     if (state === SlotState.Copying) {
@@ -94,7 +92,13 @@ export function applyEviction(
     }
     if (!keyspace.remove(buffer, recordStart, recordEnd, timeMs)) continue;
     removed++;
+    if (quota !== undefined) quota.counts.evictedKeys++;
+    imports.countEvicted(!byCluster, database, buffer, recordStart, recordEnd);
     changes.changed(buffer, recordStart, recordEnd, KeyEvent.Evicted, "evicted");
   }
   return removed;
+}
+
+function evicts(policy: EvictionPolicy, isLasting: boolean): boolean {
+  return policy !== "noeviction" && !(isLasting && isVolatileOnly(policy));
 }

@@ -11,7 +11,7 @@ import { BatchReader } from "./batch.ts";
 import { ClusterSettings } from "./cluster-settings.ts";
 import { CommandsInApply } from "./commands-in-apply.ts";
 import { BEFORE_EXPIRY_MS } from "../commands/import.ts";
-import { ImportTable } from "./imports-in-apply.ts";
+import { ImportTable } from "./import-table.ts";
 import { KeyChanges } from "./key-changes.ts";
 import { CommandsOfLevel, Scripts } from "./scripts/scripts.ts";
 import { RequestTimes } from "./request-times.ts";
@@ -110,7 +110,7 @@ export class ReplicatedState {
       if (this.shards.isSharded) noteFlush(this.shards);
     };
     this.changes.stampsAlterations = () =>
-      hasConditionalImports(this.members.level) && this.imports.keepsExpired(this.timeMs);
+      hasConditionalImports(this.members.level) && this.imports.isRunning(this.timeMs);
     this.settings = new ClusterSettings(this.keyspace);
     this.members = new MembersTable(options.members);
     this.budget = new Budget({
@@ -150,9 +150,9 @@ export class ReplicatedState {
     return refusesFullKeyspace(this.members.level);
   }
 
-  /** The time by which keys are removed or left out of a slot move. While an import runs, no key has expired by it. */
+  /** The time by which keys are left out of a slot move. While an import runs, no key has expired by it. */
   get expiryTimeMs(): number {
-    return this.imports.keepsExpired(this.timeMs) ? BEFORE_EXPIRY_MS : this.timeMs;
+    return this.imports.isRunning(this.timeMs) ? BEFORE_EXPIRY_MS : this.timeMs;
   }
 
   /**

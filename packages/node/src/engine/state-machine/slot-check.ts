@@ -67,6 +67,15 @@ export function admitWrite(
   return null;
 }
 
+/** Like `admitWrite`, for keys that no argument names. They are byte strings. Returns false if a slot does not accept writes now. */
+export function admitKeys(shards: ShardState, keys: readonly string[]): boolean {
+  const states = keys.map((key) => shards.stateOf(slotOf(Buffer.from(key, "latin1"))));
+  if (states.some((state) => state > SlotState.Copying)) return false;
+  for (const [at, key] of keys.entries())
+    if (states[at] === SlotState.Copying) shards.onCopiedKeyChanged?.(key);
+  return true;
+}
+
 /**
  * The error for a command in a script, or null. `slot` combines the slots of the script's commands so far, including
  * this one.

@@ -12,7 +12,7 @@ import type { MembersSnapshot } from "../membership/member-writes.ts";
 import type { ChangeStampsRecord } from "./change-stamps.ts";
 import type { ClusterSettingsRecord } from "./cluster-settings.ts";
 import { ChangeFeed, type FeedRecord } from "./feed/change-feed.ts";
-import type { RunningImport } from "./imports-in-apply.ts";
+import type { ImportRecord } from "./import-table.ts";
 import type { MessageCounts } from "./key-changes.ts";
 import type { ScriptsRecord } from "./scripts/scripts.ts";
 import type { Sessions } from "./sessions.ts";
@@ -181,7 +181,7 @@ export interface StateHeader {
   /** Absent if there are no indexes. */
   readonly searchIndexes?: SearchIndexesRecord;
   /** Absent if no import is running. */
-  readonly imports?: readonly RunningImport[];
+  readonly imports?: readonly ImportRecord[];
   /** Absent in an unsharded cluster. */
   readonly shard?: ShardRecord;
   /** The segments of cold values. Absent until tiering is used. */

@@ -28,7 +28,12 @@ import { TransactionsInApply } from "./transactions-in-apply.ts";
 import type { ServicePlace } from "./waiting-service.ts";
 import type { WriteClient } from "./write-client.ts";
 import type { ApplyListener, CommandObserver, ApplyTimeSlice } from "./apply-listener.ts";
-import { hasColdPages, listsExpiringHashes, tracksChanges } from "../replay/level-rules.ts";
+import {
+  hasColdPages,
+  hasWorkRules,
+  listsExpiringHashes,
+  tracksChanges,
+} from "../replay/level-rules.ts";
 import {
   applyLeaderWrites,
   applyConfiguration,
@@ -192,6 +197,8 @@ export class StateMachine extends ReplicatedState {
       this.observer?.commandInterrupted?.();
       if (this.awaited?.place === null) rehearseLaterWrites(this, begun, entry.data);
       return false;
+    } finally {
+      this.listener.userRuns?.(null);
     }
   }
 
@@ -207,7 +214,9 @@ export class StateMachine extends ReplicatedState {
     }
     if (begun.ran > 0 && begun.reply === null && !this.#serveWaiting(place, throttle)) return false;
     let prefetched = 0;
+    let userId = -1;
     while (reader.next()) {
+      if (reader.recordUserId !== userId) this.#switchUser(begun, (userId = reader.recordUserId));
       if (--prefetched <= 0)
         prefetched = this.#lookahead.readRecords(this.keyspace.prefetcher, reader);
       const client = clients === null ? undefined : clients[begun.ran];
@@ -218,7 +227,12 @@ export class StateMachine extends ReplicatedState {
       this.observer?.commandStarts(entry, begun.ran + 1);
       if (isInternalWrite(reader.buffer, reader.recordStart, reader.recordEnd)) {
         applyInternalWrite(this, entry.index, reply);
-      } else this.#runCommand(reply, client);
+        // The write may have changed the user.
+        userId = -1;
+      } else {
+        this.#runCommand(reply, client);
+        if (this.budget.hasOverrun) this.#noteOverrun(begun, userId);
+      }
       begun.reply = null;
       begun.ran++;
       this.changes.feed?.endRequest();
@@ -243,6 +257,22 @@ export class StateMachine extends ReplicatedState {
       throw unreadableEntry(entry.index, `${begun.ran} of ${reader.count} records`);
     }
     return true;
+  }
+
+  #switchUser(begun: BegunEntry, userId: number): void {
+    const { budget } = this;
+    budget.user = this.users.byId(userId);
+    budget.overruns = begun.overruns?.get(userId) ?? 0;
+    budget.hasOverrun = false;
+    this.listener.userRuns?.(userId);
+  }
+
+  /** No node can hold back requests that are in the log already, so a pipeline of endless scripts would stop the cluster for each of them. */
+  #noteOverrun(begun: BegunEntry, userId: number): void {
+    const { budget } = this;
+    budget.hasOverrun = false;
+    if (hasWorkRules(this.members.level))
+      (begun.overruns ??= new Map()).set(userId, ++budget.overruns);
   }
 
   #runCommand(reply: Reply, client: WriteClient | undefined): void {

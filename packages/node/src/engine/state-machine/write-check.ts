@@ -7,7 +7,7 @@
  * The revision identifies the state of the users, which is equal on all nodes at a log position, so all reach the same verdict. If it
  * equals the batch's revision, the users have not changed since the edge's check, and a comparison is enough.
  */
-import { KeyAccess, Verdict, type User, type UserTable } from "@ferrite/acl";
+import { KeyAccess, Verdict, type KeyFilter, type User, type UserTable } from "@ferrite/acl";
 import { denialText } from "../commands/denial.ts";
 import type { CommandSpec } from "../commands/command.ts";
 import type { Argv } from "../resp/argv.ts";
@@ -29,6 +29,8 @@ export interface AccessPorts {
     prefixes: readonly string[],
     access: KeyAccess,
   ): boolean;
+  /** The keys of a database that the user may write with this command, or null for all. */
+  writableKeys(user: User, command: CommandSpec, database: number): KeyFilter | null;
 }
 
 /** The requesting user, and the ACL revision under which the client's node authorized the request. */
@@ -89,6 +91,23 @@ export class WriteCheck {
     if (this.#ports.mayUsePrefixes(user, command, prefixes, access)) return null;
     const verb = access === KeyAccess.Read ? "read" : "read and write";
     return `NOPERM this user has no permissions to ${verb} all keys with the prefixes of the index`;
+  }
+
+  /** See `AccessPorts.writableKeys`. */
+  writableKeys(userId: number, command: CommandSpec): KeyFilter | null {
+    const user = this.#users.byId(userId);
+    if (user === undefined) return { patternCount: 0, allows: () => false };
+    return this.#ports.writableKeys(user, command, this.#keyspace.database);
+  }
+
+  mayRun(userId: number, command: string): boolean {
+    const user = this.#users.byId(userId);
+    return user !== undefined && this.#ports.mayGive(user, command);
+  }
+
+  /** Returns null if the user exists, is enabled and has not expired. */
+  absenceRefusal(userId: number, timeMs: number): string | null {
+    return goneText(this.#users.byId(userId), timeMs);
   }
 
   /** Undefined if the user has been deleted. */

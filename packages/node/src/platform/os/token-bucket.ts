@@ -27,4 +27,14 @@ export class TokenBucket {
     this.#tokens -= amount;
     return true;
   }
+
+  /** Takes more tokens after a `take`, even if that leaves a debt. */
+  owe(amount: number): void {
+    this.#tokens -= amount;
+  }
+
+  /** Whether a debt is left at this time. */
+  owes(nowMs: number): boolean {
+    return this.#tokens + ((nowMs - this.#filledAtMs) * this.rate.perSecond) / 1000 < 0;
+  }
 }

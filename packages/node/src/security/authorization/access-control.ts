@@ -263,15 +263,15 @@ export class AccessControl {
     else this.counters.deniedCommands++;
   }
 
-  /** Counts one command against the user's `ops-per-sec` limit. Returns the error reply if the limit is exceeded, or null. */
-  rateRefusal(client: AccessSubject): string | null {
+  /** Counts commands against the user's `ops-per-sec` limit. Returns the error reply if the limit is exceeded, or null. */
+  rateRefusal(client: AccessSubject, count = 1): string | null {
     const { user } = client.access;
-    return user === null ? null : this.#rateRefusalOf(user);
+    return user === null ? null : this.#rateRefusalOf(user, count);
   }
 
-  #rateRefusalOf(user: User): string | null {
+  #rateRefusalOf(user: User, count = 1): string | null {
     if (user.operationsPerSecondMax === 0) return null;
-    if (this.#rate.take(user, this.#parts.nowMs())) return null;
+    if (this.#rate.take(user, this.#parts.nowMs(), count)) return null;
     return `ERR this user may run ${user.operationsPerSecondMax} commands per second (ops-per-sec); this one was not run`;
   }
 

@@ -5,7 +5,7 @@
 import type { User } from "@ferrite/acl";
 import { TokenBucket } from "../../platform/os/token-bucket.ts";
 
-/** A bucket that is unused for this long is full, like a new one, so it can be discarded safely. */
+/** A bucket without a debt that is unused for this long is full, like a new one, so it can be discarded safely. */
 const FILLING_MS = 1000;
 
 export class OperationRate {
@@ -15,13 +15,16 @@ export class OperationRate {
   #older = new Map<number, TokenBucket>();
   #turnedAtMs = -Infinity;
 
-  /** Takes one token and returns whether the command is within the limit. `nowMs` may come from any monotonic clock. */
-  take(user: Pick<User, "id" | "operationsPerSecondMax">, nowMs: number): boolean {
+  /**
+   * Returns whether a request is within the limit. One that holds `count` commands needs a single token, and later requests wait for the
+   * others. `nowMs` may come from any monotonic clock.
+   */
+  take(user: Pick<User, "id" | "operationsPerSecondMax">, nowMs: number, count = 1): boolean {
     const rate = user.operationsPerSecondMax;
     if (rate === 0) return true;
     if (Math.abs(nowMs - this.#turnedAtMs) >= FILLING_MS) {
       this.#older = this.#buckets;
-      this.#buckets = new Map();
+      this.#buckets = new Map(this.#older.entries().filter(([, bucket]) => bucket.owes(nowMs)));
       this.#turnedAtMs = nowMs;
     }
     let bucket = this.#buckets.get(user.id);
@@ -30,6 +33,8 @@ export class OperationRate {
       this.#buckets.set(user.id, bucket);
     }
     if (bucket.rate.perSecond !== rate) bucket.rate = { burst: rate, perSecond: rate };
-    return bucket.take(1, nowMs);
+    if (!bucket.take(1, nowMs)) return false;
+    bucket.owe(count - 1);
+    return true;
   }
 }

@@ -1,4 +1,6 @@
 /** The server, as connection and server commands see it. */
+import type { User } from "@ferrite/acl";
+import type { UserAccount } from "../monitoring/user-accounts.ts";
 import type { AccessService } from "../../security/authorization/access-service.ts";
 import type { AtRestView } from "../../security/encryption-at-rest/at-rest-view.ts";
 import type { AuditView } from "../../security/audit/audit-log-view.ts";
@@ -87,6 +89,11 @@ export interface ServerView {
   clientById(id: number): ClientView | undefined;
   /** Whether the client's user may run this command now. */
   allows(client: ClientView, command: string): boolean;
+  userOf(client: ClientView): User | undefined;
+  /** The users that have used this node, with current totals. */
+  userAccounts(): readonly UserAccount[];
+  /** The error that every write gets now if it needs memory, or null. */
+  memoryRefusal(): string | null;
   readonly clientCount: number;
   /** The number of clients beyond `maxclients`, in the slots reserved for administrators. */
   readonly reservedClientCount: number;

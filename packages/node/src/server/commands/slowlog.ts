@@ -4,7 +4,7 @@ import { container } from "../../engine/commands/builders.ts";
 import { edge } from "./edge-command.ts";
 import type { ContainerCommand, EdgeCommand } from "../../engine/commands/command.ts";
 import { subcommandSyntaxText } from "../../engine/commands/registry/refusal.ts";
-import { replyValue } from "./replies.ts";
+import { bytesOf, replyValue } from "./replies.ts";
 import { helpCommand } from "../../engine/commands/registry/help.ts";
 
 const COUNT_DEFAULT = 10;
@@ -15,7 +15,7 @@ const slowlogGet: EdgeCommand = edge("slowlog|get", FACTS, {
   summary: "Returns the entries of the slow log",
   differs:
     "each node has its own slow log. Fast commands such as `GET` and `SET` are sampled once in " +
-    "64 calls, unless `slowlog-log-slower-than` is below 1000",
+    "64 calls, unless `slowlog-log-slower-than` is below 1000. `SLOWLOG GET count WITHUSERS` adds each entry's user",
   complexity: "O(N) where N is the number of commands shown",
   syntax: "[count:integer]",
   history: [["4.0.0", "Added the client address and name."]],
@@ -23,17 +23,29 @@ const slowlogGet: EdgeCommand = edge("slowlog|get", FACTS, {
   skipsAudit: true,
   run({ argv, reply, server }) {
     const { slowLog } = server.watch;
-    if (argv.count > 3) return reply.error(subcommandSyntaxText(argv, "SLOWLOG"));
+    // Clients reject an entry with more fields than Redis sends, so the user comes only on request.
+    const hasUsers = argv.count === 4 && argv.isWord(3, "WITHUSERS");
+    if (argv.count > 3 && !hasUsers) return reply.error(subcommandSyntaxText(argv, "SLOWLOG"));
     const asked =
-      argv.count === 3 ? parseInt64(argv.buffer, argv.starts[2], argv.ends[2]) : COUNT_DEFAULT;
+      argv.count > 2 ? parseInt64(argv.buffer, argv.starts[2], argv.ends[2]) : COUNT_DEFAULT;
     if (asked === null || asked < -1) {
       return reply.error("ERR count should be greater than or equal to -1");
     }
     const { length } = slowLog;
     const entries = slowLog.newest(asked < 0 || asked > length ? length : Number(asked));
-    const rows = entries.map(({ id, atSeconds, microseconds, words, address, clientName }) => {
-      return [id, atSeconds, microseconds, words, address, clientName];
-    });
+    const rows = entries.map(
+      ({ id, atSeconds, microseconds, words, address, clientName, user }) => {
+        return [
+          id,
+          atSeconds,
+          microseconds,
+          words,
+          address,
+          clientName,
+          ...(hasUsers ? [bytesOf(user)] : []),
+        ];
+      },
+    );
     replyValue(reply, rows);
   },
 });

@@ -261,6 +261,7 @@ export class CommandWatch {
       words,
       address: client.address,
       clientName: client.name,
+      user: client.user ?? "",
     });
   }
 

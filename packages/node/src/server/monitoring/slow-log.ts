@@ -62,6 +62,8 @@ export interface SlowCommand {
   readonly words: readonly Buffer[];
   readonly address: string;
   readonly clientName: string;
+  /** A byte string, which is empty if the client was not logged in. */
+  readonly user: string;
 }
 
 /** Requests are truncated at the same limits as in Redis. */

@@ -22,6 +22,10 @@ export class ConnectionLimits {
   readonly watchedKeysMax: number = 65_536;
   /** The time for all clients' requests per event loop iteration; then decoding pauses (client-turns.ts). */
   readonly requestsPerTurnMs: number = 10;
+  /** Whether users that compete get shares of the node's time (monitoring/user-accounts.ts). The simulator has no real time. */
+  readonly sharesTime: boolean = true;
+  /** `deferredLongReadsMax` for a user that competes. */
+  readonly competingLongReadsMax: number = 8;
   /** The time for writing to sockets per event loop iteration (flush-round.ts). */
   readonly sendingSliceMs: number = 20;
   /** Sockets closed per event loop iteration. Their clients count as disconnected immediately. */

@@ -7,6 +7,8 @@ import { AdmissionControl } from "./client/admission-control.ts";
 import { Acceptor, type AcceptorOptions } from "./listeners/acceptor.ts";
 import type { ClientView } from "../../security/client/client-view.ts";
 import { usedMemoryBytes } from "../commands/server/memory/memory-figures.ts";
+import type { UserAccount } from "../monitoring/user-accounts.ts";
+import { memoryRefusal } from "./dispatch/refusals.ts";
 import { serveKeyUsage } from "./dispatch/key-usage.ts";
 import type { ListenAddress } from "./listeners/listeners.ts";
 
@@ -67,6 +69,7 @@ export class RespServer extends ConnectionHost {
   runMaintenance(): void {
     this.statistics.sample(this.clock.nowMs());
     this.watch.runMaintenance();
+    this.accounts.runMaintenance();
     this.peakMemoryBytes = Math.max(this.peakMemoryBytes, usedMemoryBytes(this));
     this.connected.closeOverdue();
     this.connected.checkPartition(this.readiness.isCutOff());
@@ -83,6 +86,15 @@ export class RespServer extends ConnectionHost {
 
   clients(): Iterable<ClientView> {
     return this.connected.present();
+  }
+
+  userAccounts(): readonly UserAccount[] {
+    for (const connection of this.connected.byId.values()) connection.updateAccount();
+    return this.accounts.all();
+  }
+
+  memoryRefusal(): string | null {
+    return memoryRefusal(this);
   }
 
   clientById(id: number): ClientView | undefined {

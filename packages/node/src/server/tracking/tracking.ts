@@ -2,6 +2,7 @@
  * Client-side caching (CLIENT TRACKING). A read is recorded in the step that replies to it, and a change is reported in
  * the step that applies it. So invalidations never lag behind reads on this node.
  */
+import type { KeyFilter } from "@ferrite/acl";
 import { NameMap, NameSet } from "../../engine/commands/registry/name-map.ts";
 import type { CommandSpec, RunnableCommand } from "../../engine/commands/command.ts";
 import { nameIn } from "../../engine/commands/arguments/database.ts";
@@ -162,6 +163,8 @@ export interface TrackingPorts extends RedirectPorts, Pick<LeasePorts, "interrup
   /** False while this node is starting or partitioned, when its ACL state may be stale. */
   knowsUsers(): boolean;
   clientById(id: number): ClientView | undefined;
+  /** The keys that the client's user may name: null for all, and undefined if it has no user. */
+  keysOf(client: ClientView): KeyFilter | null | undefined;
   /** `tracking-table-max-keys`; 0 for no limit. */
   keysMax(): number;
   /** The client whose write is being applied; null if it is not a client of this node. */
@@ -321,8 +324,20 @@ export class Tracking {
     this.prefixes.notify((client, invalidation) => {
       // Key names are data that these clients may no longer be allowed to see, but sending nothing would leave their
       // caches stale.
-      this.#notify(client, this.#ports.knowsUsers() ? invalidation : ALL_KEYS);
+      const visible = this.#ports.knowsUsers() ? this.#visibleTo(client, invalidation) : ALL_KEYS;
+      if (visible !== null) this.#notify(client, visible);
     });
+  }
+
+  /** Leaves out the keys that the client's user cannot access, and so cannot have cached. Returns null if none is left. */
+  #visibleTo(client: ClientView, invalidation: Invalidation): Invalidation | null {
+    const own = this.#ports.keysOf(client);
+    if (own === undefined) return ALL_KEYS;
+    if (own === null) return invalidation;
+    const keys = invalidation.keys!.filter((key) =>
+      own.allows(Buffer.from(key, "latin1"), 0, key.length),
+    );
+    return keys.length === 0 ? null : new Invalidation(keys);
   }
 
   /** Like `flushNotifications`, before replying to a broadcast client. Returns false if the limit keeps invalidations pending. */

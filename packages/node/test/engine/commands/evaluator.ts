@@ -170,6 +170,9 @@ export class Evaluator {
       scripts: this.scripts,
       outlet: null,
       unnamedKeys: {
+        writable: () => null,
+        mayRun: () => true,
+        admitSlots: () => true,
         refusal: (prefixes) => {
           this.askedPrefixes = prefixes;
           return null;

@@ -6,6 +6,7 @@ import {
   type AgreedSettings,
 } from "../../../src/engine/commands/agreed-settings.ts";
 import { Computations } from "../../../src/engine/commands/computations.ts";
+import { MemoryQuotas } from "../../../src/engine/commands/memory-quotas.ts";
 import type { CommandTable } from "../../../src/engine/commands/registry/table.ts";
 import { accessPorts } from "../../../src/app/startup/boot/access-ports.ts";
 import { KeyChanges } from "../../../src/engine/state-machine/key-changes.ts";
@@ -30,6 +31,7 @@ export function scriptsOver(
   parts: OwnScriptsParts = {},
 ): Scripts {
   const { changes = new KeyChanges(keyspace), users } = parts;
+  const { settings = { current: defaultAgreedSettings() } } = parts;
   const access = accessPorts(commands);
   return new Scripts({
     keyspace,
@@ -40,7 +42,12 @@ export function scriptsOver(
     shards: new ShardState(),
     computations: new Computations(),
     searchIndexes: parts.searchIndexes ?? new SearchIndexes(sha1),
-    settings: parts.settings ?? { current: defaultAgreedSettings() },
+    settings: {
+      get current() {
+        return settings.current;
+      },
+      quotas: new MemoryQuotas(keyspace),
+    },
     level: () => parts.featureLevel ?? FEATURE_LEVEL_MAX,
   });
 }

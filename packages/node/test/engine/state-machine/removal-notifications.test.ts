@@ -6,6 +6,8 @@ import {
   BatchReader,
   NO_ORIGIN,
 } from "../../../src/engine/state-machine/batch.ts";
+import { ClusterSettings } from "../../../src/engine/state-machine/cluster-settings.ts";
+import { ImportTable } from "../../../src/engine/state-machine/import-table.ts";
 import { applyEviction, applyExpiry } from "../../../src/engine/state-machine/removals-in-apply.ts";
 import { Evaluator } from "../commands/evaluator.ts";
 import { ShardState } from "../../../src/engine/shards/shard-state.ts";
@@ -63,7 +65,7 @@ function sweep(...keys: readonly string[]): number {
   applyExpiry(
     keyspace,
     reader,
-    { timeMs: nowMs, changes },
+    { timeMs: nowMs, changes, imports: new ImportTable() },
     { begun: { ran: 0 }, attempt: (step) => step() },
   );
   return changes.takeExpiredCount();
@@ -129,7 +131,9 @@ it("keys that are removed for lack of memory are reported as evicted", () => {
   nowMs += 11;
   const { keyspace, changes } = evaluator;
   const reader = removals(BatchKind.Eviction, "k", "old", "never");
-  const options = { policy: "allkeys-lru", timeMs: nowMs, changes } as const;
-  expect(applyEviction(keyspace, reader, { ...options, shards: new ShardState() })).toBe(1);
+  const settings = new ClusterSettings(keyspace);
+  settings.current = { ...settings.current, maxMemoryPolicy: "allkeys-lru" };
+  const parts = { settings, imports: new ImportTable(), shards: new ShardState() };
+  expect(applyEviction(keyspace, reader, { ...parts, timeMs: nowMs, changes })).toBe(1);
   expect(reported).toEqual(["changed k", "evicted k", "changed old", "expired old"]);
 });

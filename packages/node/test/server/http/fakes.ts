@@ -1,3 +1,5 @@
+import { Keyspace } from "@ferrite/storage";
+import { MemoryQuotas } from "../../../src/engine/commands/memory-quotas.ts";
 import type { DiskFacts } from "../../../src/cluster/replica/disk/disk-watch.ts";
 import { CommandCounts } from "../../../src/server/monitoring/statistics.ts";
 import type { Registry } from "prom-client";
@@ -60,6 +62,10 @@ export class FakeNode {
 
   sources(): MetricsSources {
     return {
+      tenants: {
+        userAccounts: () => [],
+        quotas: () => new MemoryQuotas(new Keyspace({ hashSeed: 1 })),
+      },
       answers: {
         knownCacheEntries: 3,
         knownNamespaces: 2,

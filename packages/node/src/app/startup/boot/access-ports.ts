@@ -1,5 +1,5 @@
 /** The ACL operations that the state machine needs, bound to this version's command table. */
-import { createUserTable } from "@ferrite/acl";
+import { createUserTable, KeyAccess } from "@ferrite/acl";
 import {
   AccessRequestFiller,
   newAccessRequest,
@@ -20,6 +20,8 @@ export function accessPorts(table: CommandTable): AccessPorts {
     },
     mayUsePrefixes: (user, command, prefixes, access) =>
       user.mayUsePrefixes(catalogue.idOf(command), prefixes, access),
+    writableKeys: (user, command, database) =>
+      user.keyFilter(database, KeyAccess.Write, catalogue.idOf(command)),
     mayGive: (user, name) => {
       const command = catalogue.find(name);
       return command === undefined ? user.isUnrestricted : user.mayRun(command.id);

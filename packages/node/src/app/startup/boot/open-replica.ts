@@ -239,7 +239,7 @@ export async function openReplica(node: JoinedNode): Promise<RunningReplica> {
     { snapshotIndex, entries: machine.appliedIndex - snapshotIndex + recovered.entries.length },
     "recovered from disk",
   );
-  const ticker = createTicker(node, failStop);
+  const ticker = createTicker(node, failStop, signals);
   const replica = new Replica(
     {
       nodeId: node.identity.id,
@@ -317,13 +317,18 @@ export async function openReplica(node: JoinedNode): Promise<RunningReplica> {
   };
 }
 
-function createTicker({ config, logger }: JoinedNode, failStop: FailStop): Ticker {
+function createTicker(
+  { config, logger }: JoinedNode,
+  failStop: FailStop,
+  signals: ReplicaSignals,
+): Ticker {
   const runningMs = (): number => performance.now();
   const standstills = new StallLogger({
     logger,
     electionTimeoutMs: config.electionTimeoutMs,
     monotonicMs: runningMs,
     processorMs: processCpuMs,
+    lastLongRun: () => signals.lastLongRun(),
   });
   return new Ticker({
     tickMs: DEFAULT_REPLICA_LIMITS.tickMs,

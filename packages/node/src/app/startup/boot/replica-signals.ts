@@ -15,6 +15,7 @@ import { distrustState } from "../../../cluster/disk-repair/distrust.ts";
 import type { ReplicaEvents } from "../../../cluster/replica/components.ts";
 import type { Replica } from "../../../cluster/replica/replica.ts";
 import { COMMAND_THREW } from "../../../server/redis/dispatch/command-runner.ts";
+import type { LongRun } from "../../../server/monitoring/user-accounts.ts";
 import { ReplicaError } from "../../../engine/state-machine/errors.ts";
 
 /**
@@ -71,6 +72,8 @@ export class ReplicaSignals implements ReplicaEvents {
   isSendingBehind: () => boolean = () => false;
   keysExpired: (count: number) => void = () => undefined;
   keysEvicted: (count: number) => void = () => undefined;
+  userRuns: (userId: number | null) => void = () => undefined;
+  lastLongRun: () => LongRun | null = () => null;
   /** Gets the duration of background work (key removal and log syncs) for the LATENCY command. */
   delayed: (cause: string, tookMs: number) => void = () => undefined;
   #removing: { readonly cause: string; readonly sinceMs: number } | null = null;

@@ -242,6 +242,7 @@ export async function startHttp(node: ServingNode): Promise<HttpServerHandle | n
         memoryLimitBytes: () => dataLimitOf(settings.current()),
         hasEvictable: () => hasEvictable(view.settings.current.maxMemoryPolicy, view.keyspace),
       },
+      tenants: { userAccounts: () => server.userAccounts(), quotas: () => view.settings.quotas },
       logins: access.loginSource(),
       access: { users: () => view.access.users(), denials: access.access.guard.counters },
       audit: audit.log,

@@ -44,6 +44,8 @@ export interface ContextEvents {
   requeueFailed?(errorText: string): void;
   keysExpired(count: number): void;
   keysEvicted?(count: number): void;
+  /** See `ApplyListener.userRuns`. */
+  userRuns?(userId: number | null): void;
   /** Apply starts to remove keys for this cause, or has finished (null). */
   removing?(cause: "expire-cycle" | "eviction-cycle" | null): void;
   snapshotTaken(meta: SnapshotMeta): void;

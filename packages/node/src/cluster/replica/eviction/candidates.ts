@@ -105,7 +105,7 @@ export function keyBatches<Key extends NamedKey>(
   });
 }
 
-function rankBy(policy: EvictionPolicy, keyspace: KeyspaceApi, nowMs: number): RankOf {
+export function rankBy(policy: EvictionPolicy, keyspace: KeyspaceApi, nowMs: number): RankOf {
   if (goesByUse(policy)) return (ref) => keyspace.staleness(ref, nowMs);
   return policy === "volatile-ttl" ? (ref) => -keyspace.expireAtMs(ref) : () => 0;
 }

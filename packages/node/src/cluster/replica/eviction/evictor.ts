@@ -9,11 +9,13 @@
 import type { Index, NodeId } from "@ferrite/raft";
 import type { EvictionPolicy } from "../../../engine/commands/setting-declarations.ts";
 import { hasEvictable } from "../../../engine/commands/memory-refusals.ts";
+import type { Quota } from "../../../engine/commands/memory-quotas.ts";
 import type { EvictionWord } from "../transport.ts";
 import { Candidates, chooseVictims, goesByUse, keyBatches, type Candidate } from "./candidates.ts";
 import { IndexRatio, MemoryLimits } from "./memory-limits.ts";
 import { residentBytesMax } from "./memory-shares.ts";
 import { Promoter, type PromotionBudget } from "./promoter.ts";
+import { QuotaCandidates } from "./quota-candidates.ts";
 import { Spiller, type EvictionContext } from "./spiller.ts";
 import { answerQuestion, isAskedAbout, takeAnswer, writeQuestion } from "./usage-query.ts";
 import { ReplicaPart } from "../context/context.ts";
@@ -33,10 +35,13 @@ const ENTRIES_MAX = 8;
 /** How long the leader waits for usage replies. */
 const ANSWER_WITHIN_MS = 20;
 
+/** What candidates are chosen for: a move to disk, or eviction because of `maxmemory` or of a memory quota. */
+type Purpose = "spill" | "maxmemory" | Quota;
+
 interface Asked {
   readonly requestId: number;
   readonly candidates: readonly Candidate[];
-  readonly spills: boolean;
+  readonly purpose: Purpose;
   /** The candidates that were included in the usage query. */
   readonly inQuestion: readonly Candidate[];
   readonly awaited: Set<NodeId>;
@@ -51,10 +56,14 @@ export class Evictor extends ReplicaPart<EvictionContext> {
   indexBytes: () => number = () => 0;
   readonly #indexRatio: IndexRatio = new IndexRatio();
   readonly #candidates: Candidates = new Candidates();
+  readonly #quotaCandidates: QuotaCandidates = new QuotaCandidates();
+  /** Lets the quotas take turns. */
+  #nextQuota = 0;
+  #favoursQuotas = true;
   readonly #spiller: Spiller;
   readonly #promoter: Promoter;
   /** The unapplied eviction entries, and the memory that each will free. */
-  #appended: { readonly index: Index; readonly bytes: number }[] = [];
+  #appended: { readonly index: Index; readonly bytes: number; readonly purpose: Purpose }[] = [];
   #asked: Asked | null = null;
   /** The size of the batch that waits for free memory. */
   #heldBytes = 0;
@@ -76,7 +85,8 @@ export class Evictor extends ReplicaPart<EvictionContext> {
 
   get isIdle(): boolean {
     if (this.#asked !== null || this.#spiller.isScanning || !this.#promoter.isIdle) return false;
-    const { keyspace } = this.replica.machine;
+    const { keyspace, settings } = this.replica.machine;
+    if (settings.quotas.evicting.some((quota) => this.#neededBytesOf(quota) > 0)) return false;
     return !(keyspace.hasWaste || this.#canFree()) || this.#neededBytes() <= 0;
   }
 
@@ -109,29 +119,63 @@ export class Evictor extends ReplicaPart<EvictionContext> {
   work(): void {
     if (!this.#promoter.isIdle) this.#promoter.work(() => this.#promotionBudget());
     if (this.#asked !== null) {
-      const { candidates, spills, awaited, deadlineMs } = this.#asked;
+      const { candidates, purpose, awaited, deadlineMs } = this.#asked;
       if (awaited.size > 0 && this.replica.monotonicMs() < deadlineMs) return;
       this.#wasLate = awaited.size > 0;
-      return this.#decide(candidates, spills);
+      this.#decide(candidates, purpose);
+      // The next pass begins with the other kind of work.
+      this.#favoursQuotas = typeof purpose === "string";
+      return;
     }
     const needed = this.#neededBytes();
     if (this.#appended.length >= ENTRIES_MAX) return;
-    const { keyspace } = this.replica.machine;
+    const { keyspace, settings } = this.replica.machine;
+    if (settings.quotas.evicting.length > 0 && (needed <= 0 || this.#favoursQuotas))
+      this.#evictForQuota();
+    if (this.#asked !== null) return;
     // Entries without keys free the remaining memory of deleted large collections.
-    if (needed > 0 && keyspace.hasWaste) return this.#append([], false);
+    if (needed > 0 && keyspace.hasWaste) return this.#append([], "maxmemory");
     const spiller = this.#spiller;
     if (spiller.isOn) {
       const movable = spiller.draw(needed, this.#limit(), this.samples);
-      if (spiller.mustPublish(needed)) this.#append([], true);
-      if (movable.length > 0) return this.#choose(movable, true);
+      if (spiller.mustPublish(needed)) this.#append([], "spill");
+      if (movable.length > 0) return this.#choose(movable, "spill");
       if (spiller.canSpill) return;
     }
     // A starting leader may still be applying a part of the log in which `maxmemory` was lower.
-    if (needed > 0 && this.replica.service.isCaughtUp) this.#choose(this.#draw(needed), false);
+    if (needed > 0 && this.replica.service.isCaughtUp)
+      this.#choose(this.#draw(needed), "maxmemory");
   }
 
-  #choose(candidates: readonly Candidate[], spills: boolean): void {
-    if (candidates.length > 0 && !this.#ask(candidates, spills)) this.#decide(candidates, spills);
+  #evictForQuota(): void {
+    const { machine, clock, service } = this.replica;
+    const { keyspace } = machine;
+    const { quotas } = machine.settings;
+    const needy = quotas.evicting.filter((each) => this.#neededBytesOf(each) > 0);
+    if (needy.length === 0 || !service.isCaughtUp) return;
+    const quota = needy[this.#nextQuota++ % needy.length];
+    const victims = (this.#neededBytesOf(quota) * quotas.keyCount(quota)) / quotas.usedBytes(quota);
+    const count = this.#sampleCount(quota.policy, Math.ceil(victims));
+    const times = { nowMs: clock.nowMs(), monotonicMs: this.replica.monotonicMs() };
+    this.#choose(
+      this.#quotaCandidates.draw({ keyspace, quotas }, quota, { count, ...times }),
+      quota,
+    );
+  }
+
+  /** Like `#neededBytes`. It is not positive while the quota has nothing to evict. */
+  #neededBytesOf(quota: Quota): number {
+    const { settings, appliedIndex } = this.replica.machine;
+    const keptFree = Math.min(quota.limitBytes * FREE_PART, FREE_BYTES_MAX);
+    let bytes = settings.quotas.usedBytes(quota) - (quota.limitBytes - keptFree);
+    if (bytes <= 0 || !settings.quotas.canEvict(quota)) return 0;
+    for (const entry of this.#appended)
+      if (entry.purpose === quota && entry.index > appliedIndex) bytes -= entry.bytes;
+    return bytes;
+  }
+
+  #choose(candidates: readonly Candidate[], purpose: Purpose): void {
+    if (candidates.length > 0 && !this.#ask(candidates, purpose)) this.#decide(candidates, purpose);
   }
 
   #canFree(): boolean {
@@ -205,7 +249,11 @@ export class Evictor extends ReplicaPart<EvictionContext> {
     }
     const limit = this.#limit();
     if (limit === Infinity) return 0;
-    const going = this.#appended.reduce((sum, { bytes }) => sum + bytes, 0);
+    // A quota counts its cold values too, so its victims may free no memory.
+    const going = this.#appended.reduce(
+      (sum, { bytes, purpose }) => sum + (typeof purpose === "string" ? bytes : 0),
+      0,
+    );
     const free = Math.max(this.#heldBytes, Math.min(limit * FREE_PART, FREE_BYTES_MAX));
     return keyspace.dataBytes - going - (limit - free);
   }
@@ -230,9 +278,7 @@ export class Evictor extends ReplicaPart<EvictionContext> {
     const policy = this.#policy();
     if (!hasEvictable(policy, keyspace)) return [];
     const victims = Math.ceil((needed * keyspace.size) / keyspace.dataBytes);
-    // Random policies rank nothing, so one sample per victim suffices.
-    const samples = policy.endsWith("-random") ? 1 : this.samples;
-    const count = Math.min(DRAWN_MAX, Math.min(victims, VICTIMS_MAX) * samples);
+    const count = this.#sampleCount(policy, victims);
     const random = (): number => this.replica.ports.random();
     return this.#candidates.draw(keyspace, {
       policy,
@@ -242,11 +288,18 @@ export class Evictor extends ReplicaPart<EvictionContext> {
     });
   }
 
+  #sampleCount(policy: EvictionPolicy, victims: number): number {
+    // Random policies rank nothing, so one sample per victim suffices.
+    const samples = policy.endsWith("-random") ? 1 : this.samples;
+    return Math.min(DRAWN_MAX, Math.min(victims, VICTIMS_MAX) * samples);
+  }
+
   /** Returns false if no query is sent, because it is not needed or possible, or because writes are waiting and peers are slow. */
-  #ask(candidates: readonly Candidate[], spills: boolean): boolean {
+  #ask(candidates: readonly Candidate[], purpose: Purpose): boolean {
     const replica = this.replica;
     const { keyspace, members } = this.replica.machine;
-    if (!spills && !goesByUse(this.#policy())) return false;
+    const policy = typeof purpose === "string" ? this.#policy() : purpose.policy;
+    if (purpose !== "spill" && !goesByUse(policy)) return false;
     if (this.#wasLate && keyspace.dataBytes > this.#limit()) return (this.#wasLate = false);
     const peers = members.all().flatMap(({ record: { id } }) => {
       return id !== replica.nodeId && replica.connected(id) ? [id] : [];
@@ -260,7 +313,7 @@ export class Evictor extends ReplicaPart<EvictionContext> {
     this.#asked = {
       requestId,
       candidates,
-      spills,
+      purpose,
       inQuestion,
       awaited: new Set(peers),
       deadlineMs,
@@ -268,17 +321,19 @@ export class Evictor extends ReplicaPart<EvictionContext> {
     return true;
   }
 
-  #decide(candidates: readonly Candidate[], spills: boolean): void {
+  #decide(candidates: readonly Candidate[], purpose: Purpose): void {
     this.#asked = null;
-    const bytes = this.#neededBytes();
+    const spills = purpose === "spill";
+    const bytes = typeof purpose === "string" ? this.#neededBytes() : this.#neededBytesOf(purpose);
     if (bytes <= 0) return;
     const limit = spills ? this.#spiller.victimLimit(bytes) : { bytes, countMax: VICTIMS_MAX };
     const victims = chooseVictims(candidates, limit);
     if (spills) this.#promoter.displaced(victims);
-    this.#append(victims, spills);
+    this.#append(victims, purpose);
   }
 
-  #append(victims: readonly Candidate[], spills: boolean): void {
+  #append(victims: readonly Candidate[], purpose: Purpose): void {
+    const spills = purpose === "spill";
     for (const { batch, named } of keyBatches(
       victims,
       spills ? this.#spiller.parameters() : null,
@@ -286,7 +341,7 @@ export class Evictor extends ReplicaPart<EvictionContext> {
       const index = this.replica.append(batch);
       if (index === null) continue;
       const bytes = named.reduce((sum, victim) => sum + victim.bytes, 0);
-      this.#appended.push({ index, bytes });
+      this.#appended.push({ index, bytes, purpose });
       if (spills) this.#spiller.appended(index, bytes);
     }
   }

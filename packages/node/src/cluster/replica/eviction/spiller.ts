@@ -113,7 +113,7 @@ export class Spiller extends ReplicaPart<EvictionContext> {
       enoughBytes: limit * MOVED_PART_MIN,
       valueBytesMax: this.#freeQuotaBytes(),
       nowMs: replica.clock.nowMs(),
-      keepsExpired: replica.machine.imports.keepsExpired(replica.machine.timeMs),
+      keepsExpired: replica.machine.imports.isRunning(replica.machine.timeMs),
     });
     if (!candidates.areScarce) replica.plan();
     return neededBytes > 0 ? (found ?? []) : [];

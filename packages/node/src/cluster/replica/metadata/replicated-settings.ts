@@ -25,6 +25,10 @@ export class ReplicatedSettings extends ReplicaPart {
     return this.replica.machine.settings.current;
   }
 
+  get quotas(): ClusterSettings["quotas"] {
+    return this.replica.machine.settings.quotas;
+  }
+
   /** A new cluster can serve with a quorum, but it has no settings until all its members have connected. */
   get defaultConsistency(): DefaultConsistency {
     const { settings, members } = this.replica.machine;

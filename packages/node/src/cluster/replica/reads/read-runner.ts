@@ -1,4 +1,5 @@
 /** Runs read commands against the local state. The runner is also the context of each command. */
+import type { User } from "@ferrite/acl";
 import type { KeyspaceApi } from "@ferrite/storage";
 import type {
   AwaitedRead,
@@ -69,6 +70,10 @@ export class ReadRunner implements KeyContext {
     this.machine = machine;
   }
 
+  get user(): User | undefined {
+    return this.budget.user;
+  }
+
   get searchDialect(): number {
     return this.clusterSettings.current.searchDialect;
   }
@@ -107,6 +112,7 @@ export class ReadRunner implements KeyContext {
     const mark = output?.mark() ?? 0;
     const { database, queuedRead } = reader;
     if (database !== before) keyspace.database = database;
+    budget.user = reader.access?.user ?? undefined;
     if (queuedRead !== "next") budget.begin(queuedRead === "first");
     if (output !== null) output.budget = budget;
     try {

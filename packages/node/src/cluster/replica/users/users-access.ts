@@ -13,8 +13,9 @@ import {
 import { NODE_ACTOR_ID } from "../../../engine/state-machine/batch.ts";
 import type { InternalOutcome } from "../context/internal-client.ts";
 import { LOADING } from "../../../engine/commands/error-texts.ts";
-import { SHARDS_NOT_UPGRADED } from "../../../engine/commands/shared-level.ts";
-import { configuresAtOnce } from "../../../engine/replay/level-rules.ts";
+import { FEATURE_LEVEL_MIN } from "../../../engine/feature-level.ts";
+import { sharedLevel, SHARDS_NOT_UPGRADED } from "../../../engine/commands/shared-level.ts";
+import { configuresAtOnce, hasWorkRules } from "../../../engine/replay/level-rules.ts";
 import type { PeerPayload } from "../transport.ts";
 import type { ShardActor } from "../../../engine/shards/shard-state.ts";
 import { Freshness, type Confirmation } from "./freshness.ts";
@@ -139,8 +140,18 @@ export class UsersAccess extends Freshness implements AccessState {
   ): void {
     if (proposal.alongWith !== undefined && !configuresAtOnce(this.#replica.machine.members.level))
       return done({ ok: false, errorText: SHARDS_NOT_UPGRADED });
+    if (hasWorkRule(proposal) && !this.#knowsWorkRules())
+      return done({ ok: false, errorText: WORK_RULES_UNKNOWN });
     const record = encodeUsersWrite(proposal);
     this.#replica.propose(record, (outcome) => this.#applied(proposal, outcome, done), actor);
+  }
+
+  /** A member of release 0.4.0 could not apply such a rule. A cluster that is still forming has none. */
+  #knowsWorkRules(): boolean {
+    const { members, shards } = this.#replica.machine;
+    const map = shards.record?.map;
+    const level = Math.min(members.level, map === undefined ? Infinity : sharedLevel(map));
+    return hasWorkRules(level) || members.level === FEATURE_LEVEL_MIN;
   }
 
   /** After this long, a node that has not applied a change accepts no credentials (freshness.ts). */
@@ -268,4 +279,13 @@ export class AppliedReports {
       this.#answer(from, appliedIndex);
     }
   }
+}
+
+const WORK_RULE = /(?:^| )work-(?:limit|per-sec)=/i;
+const WORK_RULES_UNKNOWN =
+  "REFUSED the rules work-limit and work-per-sec have to wait until all members of all shards run version 0.5.0";
+
+function hasWorkRule(proposal: UsersProposal): boolean {
+  if (proposal.kind === "set") return proposal.rules.some((rule) => WORK_RULE.test(rule));
+  return "lines" in proposal && proposal.lines.some((line) => WORK_RULE.test(line));
 }

@@ -52,6 +52,7 @@ export class AppliedState extends ApplyQueue {
       expired: (count) => events.keysExpired(count),
       removing: (cause) => events.removing?.(cause),
       evicted: (count) => events.keysEvicted?.(count),
+      userRuns: (userId) => events.userRuns?.(userId),
       usersChanged: (change, index) => replica.access.changed(change, index),
       stateWrite: (words, origin, index) => replica.checks.applied(words, origin, index),
       membersChanged: () => replica.members.changed(),

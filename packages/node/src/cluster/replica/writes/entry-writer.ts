@@ -11,7 +11,6 @@ import {
 } from "../../../engine/state-machine/batch.ts";
 import { CommitPush } from "./commit-push.ts";
 import { CapacityCheck } from "./capacity-check.ts";
-import { BEFORE_EXPIRY_MS } from "../../../engine/commands/import.ts";
 import { ExpiryCycle, UserExpiryCycle } from "./expiry-cycle.ts";
 import { ForwardedWrites } from "./forwarding.ts";
 import type { OwnBatch } from "./proposals.ts";
@@ -145,15 +144,19 @@ export class EntryWriter extends ReplicaPart<WriterContext> {
   tick(monotonicMs: number): void {
     const { clock, core } = this.replica;
     const { keyspace, users, changes, imports, appliedIndex } = this.replica.machine;
-    const load = { changes: changes.stamps.count, unapplied: core.lastIndex() - appliedIndex };
-    const expiryTimeMs = imports.keepsExpired(clock.nowMs()) ? BEFORE_EXPIRY_MS : clock.nowMs();
+    const nowMs = clock.nowMs();
+    const load = {
+      changes: changes.stamps.count,
+      unapplied: core.lastIndex() - appliedIndex,
+      imports: imports.isRunning(nowMs) ? imports : undefined,
+    };
     const keys = this.expiresActively
-      ? this.#keyExpiry.tick(keyspace, expiryTimeMs, monotonicMs, load)
+      ? this.#keyExpiry.tick(keyspace, nowMs, monotonicMs, load)
       : [];
     for (const entry of keys) this.#propose(entry);
     // Only shard 0 removes expired users. The other shards copy its users.
     if (this.replica.machine.shards.isSecondary) return;
-    const expired = this.#userExpiry.tick(users.nextExpiryMs, clock.nowMs(), monotonicMs);
+    const expired = this.#userExpiry.tick(users.nextExpiryMs, nowMs, monotonicMs);
     if (expired !== null) this.#propose(expired);
   }
 

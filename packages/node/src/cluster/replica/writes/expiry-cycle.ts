@@ -9,6 +9,7 @@ import {
   NODE_ACTOR_ID,
   NO_ORIGIN,
 } from "../../../engine/state-machine/batch.ts";
+import type { ImportTable } from "../../../engine/state-machine/import-table.ts";
 
 /** Ten scans per second, as in Redis, and more while many keys are expiring. */
 const EXPIRY_CYCLE_MS = 100;
@@ -32,6 +33,15 @@ export const BACKLOG_SHARES_MAX = 16;
 
 const newBuilder = (): BatchBuilder => new BatchBuilder(BatchKind.Expiry);
 
+export interface ExpiryLoad {
+  /** Counts all key changes so far, other than expiry. */
+  readonly changes?: number;
+  /** The entries in the log that are not applied yet. */
+  readonly unapplied?: number;
+  /** Set while an import runs. */
+  readonly imports?: ImportTable | undefined;
+}
+
 export class ExpiryCycle {
   /** By database. */
   readonly #builders: Map<number, BatchBuilder> = new Map();
@@ -47,14 +57,13 @@ export class ExpiryCycle {
 
   /**
    * Returns entries, each for one database and still without a timestamp, that remove the keys expired at
-   * `logicalNowMs`. An entry without keys frees more memory of deleted large collections. `changes` counts all key
-   * changes so far, other than expiry. `unapplied` counts the entries in the log that are not applied yet.
+   * `logicalNowMs`. An entry without keys frees more memory of deleted large collections.
    */
   tick(
     keyspace: KeyspaceApi,
     logicalNowMs: number,
     monotonicNowMs: number,
-    { changes = 0, unapplied = 0 }: { readonly changes?: number; readonly unapplied?: number } = {},
+    { changes = 0, unapplied = 0, imports }: ExpiryLoad = {},
   ): readonly Buffer[] {
     if (monotonicNowMs < this.#nextAtMs || !hasWork(keyspace)) return [];
     const earned = Math.floor(Math.max(0, changes - this.#changesBefore) / CHANGES_PER_SHARE);
@@ -63,6 +72,8 @@ export class ExpiryCycle {
     this.#changesBefore = changes;
     const entries: Buffer[] = [];
     let found = 0;
+    /** The expired keys that an import keeps. The scan must get past them quickly. */
+    let passed = 0;
     /** The keys and fields not yet sealed into an entry. An expiry entry is applied without a pause, so it must stay small. */
     const open = { keys: 0, fields: 0 };
     const seal = (): void => {
@@ -81,14 +92,28 @@ export class ExpiryCycle {
       open.fields += fields;
       if (open.keys === EXPIRY_KEYS_PER_CYCLE || open.fields >= SWEPT_FIELDS_MAX) seal();
     };
+    const isKept =
+      imports &&
+      ((ref: EntryRef): boolean => {
+        const start = keyspace.keyStart(ref);
+        const end = start + keyspace.keyLength(ref);
+        return imports.keeps(
+          logicalNowMs,
+          keyspace.databaseOf(ref),
+          keyspace.keyBuffer(ref),
+          start,
+          end,
+        );
+      });
     keyspace.collectExpired(
       logicalNowMs,
       { limit: shares * EXPIRY_KEYS_PER_CYCLE, examineMax: shares * EXPIRY_EXAMINED_PER_CYCLE },
-      name,
+      (ref) => (isKept?.(ref) === true ? passed++ : name(ref)),
     );
-    const fields = keyspace.hashes.visitDue(logicalNowMs, shares * SWEPT_FIELDS_MAX, name);
+    const fields = keyspace.hashes.visitDue(logicalNowMs, shares * SWEPT_FIELDS_MAX, name, isKept);
     const busyShares = Math.floor(Math.max(found / BUSY_SHARE_KEYS, fields / SWEPT_FIELDS_MAX));
-    this.#backlogShares = Math.max(1, 2 * Math.min(busyShares, shares));
+    const passingShares = Math.floor(passed / BUSY_SHARE_KEYS);
+    this.#backlogShares = Math.max(1, 2 * Math.min(busyShares + passingShares, shares));
     const hasMore = busyShares > 0 || keyspace.hasWaste;
     this.pauseMs = hasMore ? BUSY_CYCLE_MS : EXPIRY_CYCLE_MS;
     this.#nextAtMs = monotonicNowMs + this.pauseMs;

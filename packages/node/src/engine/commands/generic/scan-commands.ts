@@ -6,20 +6,9 @@ import { LONG_PATTERNS, SCAN_ARGUMENTS } from "../collection-scan.ts";
 import { read } from "../builders.ts";
 import type { KeyContext, ReadCommand } from "../command.ts";
 import { WALK_NS } from "../costs.ts";
-import { matchesWithEffort } from "../effort.ts";
 import { typeName } from "../value-types.ts";
 import { keysCost, randomKeyCost, scanCost } from "./costs.ts";
-
-function entryMatches({ keyspace, budget }: KeyContext, ref: EntryRef, glob: Glob): boolean {
-  const start = keyspace.keyStart(ref);
-  return matchesWithEffort(
-    budget,
-    glob,
-    keyspace.keyBuffer(ref),
-    start,
-    start + keyspace.keyLength(ref),
-  );
-}
+import { firstMatch, keyMatcher, visibleKeys } from "./key-matcher.ts";
 
 function replyKeys(context: KeyContext, refs: readonly EntryRef[]): void {
   context.reply.array(refs.length);
@@ -30,13 +19,6 @@ function replyKey(context: KeyContext, ref: EntryRef): void {
   const { keyspace } = context;
   const start = keyspace.keyStart(ref);
   context.reply.bulkRange(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref));
-}
-
-/** Whether the key belongs to another shard, and is only here because its slot is being moved. */
-function isHidden({ keyspace, slots }: KeyContext, ref: EntryRef): boolean {
-  if (slots?.hasHiddenKeys !== true) return false;
-  const start = keyspace.keyStart(ref);
-  return slots.hides(keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref));
 }
 
 export const keys: ReadCommand = read("keys", "generic", {
@@ -54,11 +36,10 @@ export const keys: ReadCommand = read("keys", "generic", {
   run(context) {
     const { argv, keyspace, nowMs, reply } = context;
     if (argv.length(1) > GLOB_BYTES_MAX) return reply.error(PATTERN_TOO_LONG);
-    const glob = new Glob(argv.bytes(1));
+    const matches = keyMatcher(context, new Glob(argv.bytes(1)), visibleKeys(context));
     const found: EntryRef[] = [];
     keyspace.forEach(nowMs, (ref) => {
-      if (isHidden(context, ref)) return;
-      if (!glob.matchesAll && !entryMatches(context, ref, glob)) return;
+      if (!matches(ref)) return;
       context.budget?.require(WALK_NS, FOUND_BYTES);
       found.push(ref);
     });
@@ -86,10 +67,10 @@ export const scan: ReadCommand = read("scan", "generic", {
     const options = parseScanOptions(context, 2, "type");
     if (typeof options === "string") return reply.error(options);
     const { count, glob, type } = options;
+    const matches = keyMatcher(context, glob, visibleKeys(context));
     const found: EntryRef[] = [];
     const next = keyspace.scan(cursor, count, nowMs, (ref) => {
-      if (isHidden(context, ref)) return;
-      if (glob !== null && !entryMatches(context, ref, glob)) return;
+      if (!matches(ref)) return;
       if (type !== null && typeName(keyspace.type(ref)).toLowerCase() !== type) return;
       found.push(ref);
     });
@@ -106,12 +87,15 @@ export const randomkey: ReadCommand = read("randomkey", "generic", {
   tips: ["request_policy:all_shards", "response_policy:special", "nondeterministic_output"],
   cost: randomKeyCost,
   run(context) {
+    const own = visibleKeys(context);
+    const matches = keyMatcher(context, null, own);
     for (let draws = 0; draws < DRAWS_MAX; draws++) {
       const ref = context.keyspace.randomKey(() => context.random(), context.nowMs);
       if (ref === 0) break;
-      if (!isHidden(context, ref)) return replyKey(context, ref);
+      if (matches(ref)) return replyKey(context, ref);
     }
-    context.reply.nullBulk();
+    const ref = own === null ? 0 : firstMatch(context, matches);
+    return ref === 0 ? context.reply.nullBulk() : replyKey(context, ref);
   },
 });
 

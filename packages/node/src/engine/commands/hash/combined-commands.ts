@@ -124,7 +124,7 @@ export const hgetex: WriteCommand = write("hgetex", "hash", {
   syntax: `key ${expirationOption("PERSIST")} ${FIELDS}`,
   cost: costPerArgument(3 * SEEK_NS),
   run(context) {
-    if (!openHashToWrite(context)) return;
+    if (!openHashToWrite(context, true)) return;
     const { argv, keyspace, nowMs, reply } = context;
     const { hashes } = keyspace;
     const options = readFieldOptions(argv, nowMs, HGETEX_SYNTAX);
@@ -177,7 +177,7 @@ export const hsetex: WriteCommand = write("hsetex", "hash", {
       hasKeyConditions: hasRedis88Options(context.featureLevel),
     });
     if (typeof options === "string") return reply.error(options);
-    if (!openHashToWrite(context)) return;
+    if (!openHashToWrite(context, true)) return;
     if (!isAllowed(context, options)) return reply.integer(0);
     const { hashes } = keyspace;
     const { first, count, deadlineMs, hasWord } = options;

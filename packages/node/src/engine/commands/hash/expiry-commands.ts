@@ -41,7 +41,7 @@ const field = new ArgumentRange();
 
 /** Sets the fields' expiry from argument 2. A time in the past deletes them. */
 function expireFields(context: WriteContext, form: ExpiryForm, commandName: string): void {
-  if (!openHashToWrite(context)) return;
+  if (!openHashToWrite(context, true)) return;
   const { argv, keyspace, nowMs, reply } = context;
   const { hashes } = keyspace;
   const deadlineMs = readDeadline(argv, form, nowMs);
@@ -162,7 +162,7 @@ const hpersist: WriteCommand = write("hpersist", "hash", {
   syntax: `key ${FIELDS}`,
   cost: costPerArgument(3 * SEEK_NS),
   run(context) {
-    if (!openHashToWrite(context)) return;
+    if (!openHashToWrite(context, true)) return;
     const { argv, keyspace } = context;
     const { hashes } = keyspace;
     let persisted = 0;

@@ -12,7 +12,7 @@ import { INVALID_ID, readId, parseRangeStart } from "./parse-stream-id.ts";
 import { replyDelivered } from "./reply-entry.ts";
 import { countRead } from "./stream-lag.ts";
 import { replyId } from "./stream-id-text.ts";
-import { namedEntriesCost, autoClaimCost } from "./costs.ts";
+import { claimCost, autoClaimCost } from "./costs.ts";
 import { addEffort } from "../effort.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 
@@ -28,7 +28,7 @@ export const xclaim: WriteCommand = write("xclaim", "stream", {
     `${CLAIM_ARGUMENTS} id... [IDLE ms:integer] [TIME unix-time-milliseconds:unix-time] ` +
     "[RETRYCOUNT count:integer] [FORCE] [JUSTID] [LASTID lastid]",
   tips: ["nondeterministic_output"],
-  cost: namedEntriesCost(5, true),
+  cost: claimCost,
   run: runXclaim,
 });
 

@@ -3,6 +3,7 @@ import { ArgumentRange } from "../arguments/argument-range.ts";
 import { READ_NS, largestOption, SEEK_NS, WALK_NS } from "../costs.ts";
 import { integerAt } from "../arguments/integer.ts";
 import type { Cost, Estimate } from "../views/budget-view.ts";
+import { chargesNames } from "../../replay/level-rules.ts";
 import { readEdge, readId } from "./parse-stream-id.ts";
 import { parseReadOptions } from "./read-options.ts";
 import { policyAt, progressOfGroups, type ReferencePolicy } from "./references.ts";
@@ -80,6 +81,18 @@ export function namedEntriesCost(first: number, isReplied: boolean): Cost {
   };
 }
 
+/** A claim looks its consumer up by name. */
+function addClaimNames(estimate: Estimate, count: number): void {
+  if (chargesNames(estimate.featureLevel)) estimate.work(count * estimate.argv.length(3) * READ_NS);
+}
+
+const claimedEntriesCost = namedEntriesCost(5, true);
+
+export const claimCost: Cost = (estimate) => {
+  addClaimNames(estimate, estimate.argv.count - 5);
+  claimedEntriesCost(estimate);
+};
+
 export function streamRangeCost(fromIndex: number, toIndex: number): Cost {
   return (estimate) => {
     if (!openStream(estimate, 1)) return;
@@ -143,6 +156,7 @@ export const autoClaimCost: Cost = (estimate) => {
   const wanted = largestOption(estimate.argv, "COUNT", 6) || 100;
   // XAUTOCLAIM examines up to ten pending entries for each that it may claim.
   estimate.work(Math.min(wanted * 10, count) * 2 * PENDING_NS);
+  addClaimNames(estimate, Math.min(wanted, count));
   if (readBound(estimate, 5, from)) addEntries(estimate, from, Math.min(wanted, count));
 };
 

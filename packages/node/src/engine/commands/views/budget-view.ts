@@ -71,6 +71,8 @@ export type BudgetLimit =
   | "request-work-limit"
   | "busy-reply-threshold"
   | "request-memory-limit"
+  | "work-limit"
+  | "memory-quota"
   | "maxmemory";
 
 /** Refuses a request. The message names the estimate, the limit and the setting that raises it. */
@@ -84,6 +86,7 @@ export class OverBudget extends Error {
   }
 
   get replyText(): string {
-    return `${this.limit === "maxmemory" ? "OOM" : "ERR"} ${this.message}`;
+    const lacksMemory = this.limit === "maxmemory" || this.limit === "memory-quota";
+    return `${lacksMemory ? "OOM" : "ERR"} ${this.message}`;
   }
 }

@@ -105,11 +105,22 @@ export interface ScriptFunction extends Script {
 export interface Library {
   readonly name: string;
   readonly code: string;
+  /** The name of the user who first loaded it. Absent until it is loaded at feature level 13. */
+  readonly owner?: string | undefined;
   readonly functions: readonly ScriptFunction[];
 }
 
 /** The policy of FUNCTION RESTORE. */
 export type RestorePolicy = "append" | "replace" | "flush";
+
+/** The request that changes libraries. */
+export interface LibraryLoader {
+  readonly budget?: BudgetView | undefined;
+  /** The owner of new libraries. */
+  readonly owner?: string | undefined;
+  /** The error if the request may not replace or delete this library, or null. */
+  refusal(library: Library): string | null;
+}
 
 export interface LibrariesView {
   /** In load order. */
@@ -117,9 +128,9 @@ export interface LibrariesView {
   /** Ignores case. */
   functionNamed(name: string): ScriptFunction | undefined;
   /** Returns the library, or an error text. */
-  load(code: string, mayReplace: boolean, budget?: BudgetView): Library | string;
+  load(code: string, mayReplace: boolean, loader: LibraryLoader): Library | string;
   /** Restores all libraries or none. Returns an error text or null. */
-  restore(codes: readonly string[], policy: RestorePolicy, budget?: BudgetView): string | null;
+  restore(codes: readonly string[], policy: RestorePolicy, loader: LibraryLoader): string | null;
   delete(name: string): boolean;
   clear(): void;
 }

@@ -3,6 +3,7 @@
  * `Budget`, which reaches the same verdict on all replicas, and each node has another for its reads. Every method that
  * refuses throws `OverBudget`. See DESIGN.md.
  */
+import type { User } from "@ferrite/acl";
 import type { KeyspaceApi } from "@ferrite/storage";
 import { workLimitMs, type AgreedSettings } from "../../commands/agreed-settings.ts";
 import { basicCost, COPY_NS } from "../../commands/costs.ts";
@@ -33,6 +34,10 @@ const TRANSACTION_TOLERANCE = 2;
 /** V8's minor collections free less garbage than this, so it needs no full collection. */
 export const LASTING_GARBAGE_BYTES_MIN: number = 8 * MIB;
 
+/** Each request that exhausts its work divides the limit of its user's later requests in the same entry by this, down to the minimum. */
+const OVERRUN_DIVISOR = 4;
+export const OVERRUN_WORK_MS_MIN = 5;
+
 export interface BudgetParts {
   readonly keyspace: KeyspaceApi;
   readonly settings: { readonly current: AgreedSettings };
@@ -51,6 +56,12 @@ export class Budget implements BudgetView {
   storedBytes = 0;
   /** Refunds the garbage of the running script. It is asked to before a refusal for lack of memory. */
   collector: { collect(): void } | null = null;
+  /** The user of the request, who may have a lower work limit. */
+  user: User | undefined = undefined;
+  /** How many of that user's requests in the current entry have exhausted their work. */
+  overruns = 0;
+  /** Whether this request has done most of its work and was then stopped. */
+  hasOverrun = false;
   readonly #parts: BudgetParts;
   readonly #estimate: CommandEstimate;
   readonly #expected = new Map<string, ValueSize>();
@@ -106,6 +117,7 @@ export class Budget implements BudgetView {
     this.storedBytes = 0;
     this.#topBytes = 0;
     this.#refusal = null;
+    this.hasOverrun = false;
     this.#isInTransaction = isInTransaction;
     this.#tolerance = isInTransaction ? TRANSACTION_TOLERANCE : 1;
   }
@@ -263,10 +275,17 @@ export class Budget implements BudgetView {
   /** The error for a request that needs `workNs` more than it has been charged. */
   workRefusal(workNs: number): OverBudget {
     const neededMs = Math.ceil((this.workNs + workNs) / NS_PER_MS);
+    const limitMs = this.#workLimitMs();
+    const usualMs = this.#usualWorkLimitMs();
+    this.hasOverrun = 2 * this.workNs >= limitMs * NS_PER_MS;
+    const limit = usualMs === this.user?.workMsMax ? "work-limit" : "request-work-limit";
+    const remedy =
+      limitMs < usualMs
+        ? `The limit is ${usualMs} ms again for the next request, but this one was sent together with another of the same user that exceeded it`
+        : `Split it, or raise ${limit === "work-limit" ? "the user's work-limit" : limit}`;
     return new OverBudget(
-      "request-work-limit",
-      `the request exceeds the work limit of ${this.#workLimitMs()} ms: its estimate is at least ` +
-        `${neededMs} ms. Split it, or raise request-work-limit`,
+      limit,
+      `the request exceeds the work limit of ${limitMs} ms: its estimate is at least ${neededMs} ms. ${remedy}`,
     );
   }
 
@@ -291,7 +310,16 @@ export class Budget implements BudgetView {
   }
 
   #workLimitMs(): number {
-    return workLimitMs(this.#parts.settings.current, this.#parts.members.level);
+    const usualMs = this.#usualWorkLimitMs();
+    if (this.overruns === 0) return usualMs;
+    const loweredMs = Math.floor(usualMs / OVERRUN_DIVISOR ** this.overruns);
+    return Math.min(usualMs, Math.max(loweredMs, OVERRUN_WORK_MS_MIN));
+  }
+
+  #usualWorkLimitMs(): number {
+    const clusterMs = workLimitMs(this.#parts.settings.current, this.#parts.members.level);
+    const ownMs = this.user === undefined ? 0 : this.user.workMsMax;
+    return ownMs > 0 && ownMs < clusterMs ? ownMs : clusterMs;
   }
 
   #checkRoom(bytes: number): void {

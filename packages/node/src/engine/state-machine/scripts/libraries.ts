@@ -2,6 +2,7 @@
 import type {
   LibrariesView,
   Library,
+  LibraryLoader,
   RestorePolicy,
   ScriptFunction,
 } from "../../commands/views/scripts-view.ts";
@@ -15,7 +16,6 @@ import {
   type LibraryEngine,
 } from "./library-code.ts";
 import { chargeCode } from "./script-budget.ts";
-import type { BudgetView } from "../../commands/views/budget-view.ts";
 
 /** Bytes of the code of all libraries. */
 export const LIBRARY_BYTES_MAX: number = 8 * 1024 * 1024;
@@ -23,6 +23,7 @@ export const LIBRARY_BYTES_MAX: number = 8 * 1024 * 1024;
 /** The snapshot form. It lists the registered functions, so that a version that evaluates the code differently has the same ones. */
 export interface LibraryRecord {
   readonly code: Uint8Array;
+  readonly owner?: string;
   readonly functions: readonly (readonly [
     name: string,
     description: string | null,
@@ -64,19 +65,24 @@ export class Libraries implements LibrariesView, Restorable {
     return this.#stored.functionNamed(name);
   }
 
-  load(code: string, mayReplace: boolean, budget?: BudgetView): Library | string {
+  load(code: string, mayReplace: boolean, loader: LibraryLoader): Library | string {
     this.#journal.preserve(this);
-    return this.#loadInto(this.#stored, code, mayReplace, budget);
+    return this.#loadInto(this.#stored, code, mayReplace, loader);
   }
 
-  restore(codes: readonly string[], policy: RestorePolicy, budget?: BudgetView): string | null {
+  restore(codes: readonly string[], policy: RestorePolicy, loader: LibraryLoader): string | null {
     this.#journal.preserve(this);
     const restored = new Stored();
     for (const code of codes) {
-      const library = this.#loadInto(restored, code, false, budget);
+      const library = this.#loadInto(restored, code, false, loader);
       if (typeof library === "string") return library;
     }
     if (policy === "flush") {
+      const dropped = this.all.filter(({ name }) => !restored.libraries.has(name));
+      const refusal = dropped
+        .map((library) => loader.refusal(library))
+        .find((text) => text !== null);
+      if (refusal !== undefined) return refusal;
       this.#stored = restored;
       return null;
     }
@@ -107,8 +113,9 @@ export class Libraries implements LibrariesView, Restorable {
   }
 
   record(): readonly LibraryRecord[] {
-    return this.all.map(({ code, functions }) => ({
+    return this.all.map(({ code, owner, functions }) => ({
       code: Buffer.from(code, "latin1"),
+      ...(owner === undefined ? {} : { owner }),
       functions: functions.map(({ name, description, flags }) => [name, description, flags]),
     }));
   }
@@ -116,7 +123,7 @@ export class Libraries implements LibrariesView, Restorable {
   /** @throws RangeError if a record is malformed */
   restoreRecord(records: readonly LibraryRecord[]): void {
     const restored = new Stored();
-    for (const { code: bytes, functions } of records) {
+    for (const { code: bytes, owner, functions } of records) {
       if (!(bytes instanceof Uint8Array) || !Array.isArray(functions)) {
         throw new RangeError("a library is none");
       }
@@ -125,15 +132,15 @@ export class Libraries implements LibrariesView, Restorable {
       if (typeof facts === "string") throw new RangeError(facts);
       const all = functions.map(([name, description, flags]) => ({ name, description, flags }));
       const loaded = new LibraryCode(facts.code, this.#engine);
-      restored.put({ name: facts.name, code, functions: loaded.functions(all) });
+      restored.put({ name: facts.name, code, owner, functions: loaded.functions(all) });
     }
     this.#stored = restored;
   }
 
   /** The input to the state hash. */
   hashes(): readonly string[] {
-    return this.all.map(({ code }) =>
-      this.#engine.sha1(Buffer.from(code, "latin1")).toString("hex"),
+    return this.all.map(({ code, owner = "" }) =>
+      this.#engine.sha1(Buffer.from(code + owner, "latin1")).toString("hex"),
     );
   }
 
@@ -141,8 +148,9 @@ export class Libraries implements LibrariesView, Restorable {
     stored: Stored,
     text: string,
     mayReplace: boolean,
-    budget?: BudgetView,
+    loader: LibraryLoader,
   ): Library | string {
+    const { budget } = loader;
     const facts = readLibrary(text);
     if (typeof facts === "string") return `ERR ${facts}`;
     const { name, engine, code } = facts;
@@ -150,13 +158,18 @@ export class Libraries implements LibrariesView, Restorable {
     if (engine.toLowerCase() !== "lua") return `ERR Engine '${engine}' not found`;
     const former = stored.libraries.get(name);
     if (former !== undefined && !mayReplace) return `ERR Library '${name}' already exists`;
+    // FUNCTION RESTORE loads into a store of its own. Applications load their library at every start, which changes nothing.
+    const current = this.#stored.libraries.get(name);
+    const refusal = current === undefined || current.code === text ? null : loader.refusal(current);
+    if (refusal !== null) return refusal;
     if (budget !== undefined && text.length > LIBRARY_BYTES_MAX) return TOO_MUCH;
     chargeCode(budget, text, libraryBytes(text));
     const loaded = new LibraryCode(code, this.#engine);
     const registered = loaded.register(budget);
     if (typeof registered === "string") return registered;
     if (registered.length === 0) return "ERR No functions registered";
-    const library = { name, code: text, functions: loaded.functions(registered) };
+    const owner = current?.owner ?? loader.owner;
+    const library = { name, code: text, owner, functions: loaded.functions(registered) };
     const error = stored.refusal(library, former);
     if (error !== null) return error;
     if (former !== undefined) stored.remove(former);

@@ -3,28 +3,18 @@
  * reused buffer, and replies become Lua values directly.
  */
 import { FIRST_KEY, ColdCharges, ScriptReadAhead } from "./script-read-ahead.ts";
-import type { Keyspace, KeyspaceApi } from "@ferrite/storage";
-import { Verdict, type User } from "@ferrite/acl";
+import type { Keyspace } from "@ferrite/storage";
+import { Verdict } from "@ferrite/acl";
 import type { AgreedSettings } from "../../commands/agreed-settings.ts";
 import { denialReason, denialText } from "../../commands/denial.ts";
 import { effort } from "../../commands/effort.ts";
+import type { MemoryQuotas } from "../../commands/memory-quotas.ts";
 import { isFull, KEYSPACE_FULL, OOM } from "../../commands/memory-refusals.ts";
-import type {
-  CommandSpec,
-  LookupCounters,
-  RunnableCommand,
-  ScriptContext,
-} from "../../commands/command.ts";
-import type { KeyEvent } from "../../commands/key-event.ts";
+import type { CommandSpec, RunnableCommand } from "../../commands/command.ts";
 import { isForScripts, isBlockingPop } from "../../commands/scripting/for-scripts.ts";
 import { ALLOW_OOM, NO_WRITES } from "../../commands/scripting/script-flags.ts";
-import { FEATURE_LEVEL_MAX } from "../../feature-level.ts";
 import { arityAt, hasRedis88Texts, hasRedis8Options, rollsBack } from "../../replay/level-rules.ts";
-import type {
-  AudienceView,
-  Publication,
-  SubscribersView,
-} from "../../commands/views/pubsub-view.ts";
+import type { SubscribersView } from "../../commands/views/pubsub-view.ts";
 import type {
   ScriptCall,
   ScriptCaller,
@@ -41,12 +31,10 @@ import {
   spendUnderBudget,
 } from "../../lua/values/meter.ts";
 import { formatDouble, formatScore } from "../../resp/double.ts";
-import type { Reply } from "../../resp/reply.ts";
 import type { Computations } from "../../commands/computations.ts";
-import type { ChangeFeed } from "../feed/change-feed.ts";
 import type { KeyChanges } from "../key-changes.ts";
 import { RequestStopped } from "../atomic-requests.ts";
-import { ScriptArgv } from "./script-argv.ts";
+import { NestedContext } from "./nested-context.ts";
 import { ScriptRenames } from "./script-renames.ts";
 import { LuaReply } from "./lua-reply.ts";
 import { legacySteps, legacyWork } from "./legacy-charges.ts";
@@ -96,7 +84,7 @@ export interface ScriptsParts {
   readonly computations: Computations;
   readonly searchIndexes: SearchIndexes;
   readonly shards: ShardState;
-  readonly settings: { readonly current: AgreedSettings };
+  readonly settings: { readonly current: AgreedSettings; readonly quotas: MemoryQuotas };
   /** The cluster's feature level. */
   readonly level: () => number;
 }
@@ -110,7 +98,6 @@ export class ScriptCommands {
   readonly answer: LuaReply = new LuaReply();
   readonly #parts: ScriptCommandsParts;
   readonly #context: NestedContext;
-  #user: User | undefined;
   #budget: ScriptBudget | null = null;
   /** Null while no value is cold. */
   #coldCharges: ColdCharges | null = null;
@@ -121,6 +108,8 @@ export class ScriptCommands {
   /** Whether a script or function is running. Loading a library does not count. */
   isRunning = false;
   #lacksMemory = false;
+  /** Whether a full quota refuses the next write. */
+  #heedsQuotas = false;
   /** The caller's database, restored afterwards because SELECT lasts only until the script finishes. */
   #database = 0;
   /** In a sharded cluster, the one slot whose keys the script may use. */
@@ -158,9 +147,10 @@ export class ScriptCommands {
     call.outlet?.began(caller.argv);
     this.answer.protocol = 2;
     this.answer.formatDouble = caller.olderRedis?.hasLongDoubles ? formatDouble : formatScore;
-    this.#user = this.#parts.check.user(call.userId);
+    this.#context.user = this.#parts.check.user(call.userId);
     this.#context.isReadOnly = call.isReadOnly || (flags & NO_WRITES) !== 0;
     this.#lacksMemory = call.lacksMemory && (flags & ALLOW_OOM) === 0;
+    this.#heedsQuotas = this.#parts.settings.quotas.all.length > 0 && (flags & ALLOW_OOM) === 0;
   }
 
   /** The memory charged for the buffer of arguments. */
@@ -286,8 +276,12 @@ export class ScriptCommands {
       if (!keyspace.journal.isOpen) return KEYSPACE_FULL;
       throw new RequestStopped(KEYSPACE_FULL);
     }
+    if (this.#heedsQuotas && flags.includes("denyoom")) {
+      const refusal = this.#parts.settings.quotas.fullRefusal(command, this.#context);
+      if (refusal !== null) return refusal.replyText;
+    }
     // As in Redis, a script that has started writing is not stopped for lack of memory, which would leave its work half done.
-    this.#lacksMemory = false;
+    this.#lacksMemory = this.#heedsQuotas = false;
     return null;
   }
 
@@ -303,22 +297,22 @@ export class ScriptCommands {
   }
 
   #verdict(command: CommandSpec): Verdict {
-    const user = this.#user;
+    const { user } = this.#context;
     if (user === undefined) return Verdict.Command;
     if (user.isUnrestricted) return Verdict.Allowed;
     return this.#parts.check.verdict(user, command, this.#context.argv);
   }
 
   #denial(command: RunnableCommand, verdict: Verdict): string {
-    const { argv, featureLevel, outlet } = this.#context;
+    const { argv, featureLevel, outlet, user } = this.#context;
     const ofKeys = verdict === Verdict.Key ? command.unnamedKeysOf?.(argv) : null;
-    const reason = denialText(verdict, command.name, this.#user?.name ?? "(deleted)");
+    const reason = denialText(verdict, command.name, user?.name ?? "(deleted)");
     const text =
       ofKeys ??
       (hasRedis88Texts(featureLevel)
         ? reason.replace("NOPERM", "ERR ACL failure in script:")
         : OLDER_SCRIPT_DENIALS[denialReason(verdict)]);
-    if (this.#user !== undefined) outlet?.denied(argv, this.#user, verdict, text);
+    if (user !== undefined) outlet?.denied(argv, user, verdict, text);
     return text;
   }
 
@@ -329,6 +323,8 @@ export class ScriptCommands {
     try {
       if (this.#coldCharges !== null) budget.require(this.#coldCharges.workNs(command, argv), 0);
       budget.admit(costOf(command), argv, nowMs);
+      if (this.#parts.settings.quotas.all.length > 0)
+        this.#checkQuotas(command, budget.storedBytes);
       script.resume();
       this.#perform(command);
     } catch (error) {
@@ -345,6 +341,16 @@ export class ScriptCommands {
     // the work.
     meter.stepsLeft -= COMMAND_STEPS;
     spendSteps(this.#steps);
+  }
+
+  /** @throws OverBudget */
+  #checkQuotas(command: RunnableCommand, storedBytes: number): void {
+    if (command.kind !== "write") return;
+    const { quotas } = this.#parts.settings;
+    const refusal = command.flags.includes("denyoom")
+      ? quotas.excessRefusal(command, this.#context, storedBytes)
+      : quotas.transferRefusal(command, this.#context);
+    if (refusal !== null) throw refusal;
   }
 
   /** Runs the command and charges it afterwards. Used while the cluster's feature level predates request budgets. */
@@ -384,105 +390,5 @@ export class ScriptCommands {
       meter.countsWork = countsWork;
     }
     context.outlet?.called(context.argv, this.answer.errorText, keyspace.database);
-  }
-}
-
-/** One instance serves the commands of all scripts, because scripts neither overlap nor nest. */
-class NestedContext implements ScriptContext {
-  readonly argv: ScriptArgv = new ScriptArgv();
-  readonly reply: Reply;
-  readonly scripts: ScriptsView;
-  readonly lacksMemory = false;
-  readonly isInScript = true;
-  keyspace: KeyspaceApi;
-  budget: ScriptCaller["budget"] = undefined;
-  olderRedis: ScriptCaller["olderRedis"] = undefined;
-  isReadOnly = false;
-  nowMs = 0;
-  userId = 0;
-  featureLevel = 0;
-  outlet: ScriptOutlet | null = null;
-  audience: AudienceView | null = null;
-  skipsTouch = false;
-  lookups: LookupCounters = { hits: 0, misses: 0 };
-  readonly #settings: ScriptCommandsParts["settings"];
-  readonly #changes: KeyChanges;
-  readonly computations: Computations;
-  readonly searchIndexes: SearchIndexes;
-  readonly slots: ShardState;
-  readonly subscribers: SubscribersView;
-  #caller: ScriptCaller | null = null;
-
-  constructor(reply: Reply, parts: ScriptCommandsParts) {
-    const { keyspace, scripts, changes, computations } = parts;
-    this.computations = computations;
-    this.searchIndexes = parts.searchIndexes;
-    this.slots = parts.shards;
-    this.subscribers = parts.subscribers;
-    this.reply = reply;
-    this.keyspace = keyspace;
-    this.scripts = scripts;
-    this.#changes = changes;
-    this.#settings = parts.settings;
-  }
-
-  begin(caller: ScriptCaller, { userId, audience = null, outlet }: ScriptCall): void {
-    this.#caller = caller;
-    this.budget = caller.budget;
-    this.olderRedis = caller.olderRedis;
-    this.userId = userId;
-    this.outlet = outlet;
-    this.audience = audience;
-    this.keyspace = caller.keyspace;
-    this.nowMs = caller.nowMs;
-    this.featureLevel = caller.featureLevel ?? FEATURE_LEVEL_MAX;
-    this.skipsTouch = caller.skipsTouch === true;
-    this.lookups = caller.lookups ?? { hits: 0, misses: 0 };
-  }
-
-  nowMicroseconds(): number {
-    return this.#caller!.nowMicroseconds();
-  }
-
-  random(): number {
-    return this.#caller!.random();
-  }
-
-  get effects(): ChangeFeed | null {
-    return this.#changes.feed;
-  }
-
-  get settings(): AgreedSettings {
-    return this.#settings.current;
-  }
-
-  get changeNumber(): number {
-    return this.#changes.stamps.count;
-  }
-
-  changed(index: number, kind: KeyEvent, event: string): void {
-    const { buffer, starts, ends } = this.argv;
-    this.#changes.changed(buffer, starts[index], ends[index], kind, event);
-  }
-
-  happened(index: number, kind: KeyEvent, event: string): void {
-    const { buffer, starts, ends } = this.argv;
-    this.#changes.happened(buffer, starts[index], ends[index], kind, event);
-  }
-
-  published(publication: Publication): void {
-    this.#changes.published(publication, this.outlet !== null);
-  }
-
-  allWillChange(database: number | null, swappedWith?: number): void {
-    this.#changes.changeListener?.allWillChange?.(database, swappedWith);
-  }
-
-  allChanged(database: number | null): void {
-    this.#changes.allChanged(database);
-  }
-
-  exchanged(first: number, second: number): void {
-    this.#changes.exchanged(first, second);
   }
 }

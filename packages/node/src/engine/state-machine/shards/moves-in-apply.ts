@@ -238,6 +238,7 @@ function storeKeys(machine: ReplicatedState, batch: Buffer): StepOutcome {
       changes.transferred(buffer, start, end, "del");
       if (type === null || (expireAtMs !== 0 && expireAtMs <= nowMs)) continue;
       storeMovedKey(keyspace, moved, { type, nowMs, featureLevel: machine.members.level });
+      machine.imports.adopt(keyspace, buffer, start, end);
       changes.transferred(buffer, start, end, "restore");
     }
   } catch (error) {
@@ -263,6 +264,7 @@ function storeChunk(machine: ReplicatedState, { key, value, expireAtMs }: MovedK
   if (expireAtMs !== 0 && expireAtMs <= nowMs)
     return void keyspace.remove(buffer, start, end, nowMs);
   keyspace.setExpireAt(keyspace.find(buffer, start, end, nowMs), expireAtMs);
+  machine.imports.adopt(keyspace, buffer, start, end);
   changes.transferred(buffer, start, end, "restore");
 }
 

@@ -114,6 +114,8 @@ export const aclGetuser: EdgeCommand = edge("acl|getuser", FACTS, {
       "expire-at": limit(Math.ceil(user.expiresAtMs / 1000)),
       "max-clients": limit(user.clientsMax),
       "ops-per-sec": limit(user.operationsPerSecondMax),
+      "work-limit": limit(user.workMsMax),
+      "work-per-sec": limit(user.workMsPerSecondMax),
     });
   },
 });

@@ -3,6 +3,7 @@ export { ferriteAtRest } from "./at-rest.ts";
 export { ferriteAudit } from "./audit/audit.ts";
 export { ferriteBackup } from "./backup.ts";
 export { ferriteConsistency } from "./consistency.ts";
+export { ferriteDelete } from "../../../engine/commands/generic/delete-matching.ts";
 export { ferriteDoctor } from "./doctor.ts";
 export { ferriteDropLost } from "../../../engine/commands/drop-lost.ts";
 export { ferriteGossip } from "./gossip.ts";

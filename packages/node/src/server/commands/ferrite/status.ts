@@ -6,6 +6,7 @@ import type { GossipRow } from "../../../cluster/replica/members/gossip-view.ts"
 import type { MemberView, ReplicaView } from "../../../cluster/replica/replica-view.ts";
 import { certificateDaysLeft } from "../../../engine/commands/certificate-days.ts";
 import { mapOf, replyValue, type ReplyFields, type ReplyValue } from "../replies.ts";
+import type { ServerView } from "../server-view.ts";
 import { changeFacts } from "./member/member-change.ts";
 
 export const ferriteStatus: EdgeCommand = edge("ferrite.status", "ferrite", {
@@ -41,6 +42,7 @@ function runStatus({ reply, server }: EdgeContext): void {
     leader_silence_ms: wholeMs(replica.leaderSilenceMs()),
     acl_staleness_ms: wholeMs(replica.aclStalenessMs()),
     write_refusal: replica.writeRefusal(),
+    memory_refusal: memoryProblem(server),
     disk_stalled_ms: stalledMs === null ? null : Math.round(stalledMs),
     disk_stalls: stalls,
     disk_damages: damages,
@@ -60,6 +62,16 @@ function runStatus({ reply, server }: EdgeContext): void {
     certificates: server.certificates.health().map((one) => certificateFacts(one, server.nowMs())),
     unfinished_change: unfinishedChange(server),
   });
+}
+
+/** Why writes that need memory fail, or null. Every user may ask, so the text names no quota. */
+export function memoryProblem(
+  server: Pick<ServerView, "replica" | "memoryRefusal">,
+): string | null {
+  const { quotas } = server.replica.settings;
+  const nowMs = server.replica.logicalNowMs();
+  const byQuota = quotas.all.some((quota) => quotas.refusesWrites(quota, nowMs));
+  return server.memoryRefusal() ?? (byQuota ? "OOM a memory quota is full" : null);
 }
 
 /** The fields of FERRITE.MEMBER LIST that describe the progress of the running change, or null if none is running. */

@@ -1,5 +1,5 @@
 /** FUNCTION and its subcommands. */
-import { Glob, GLOB_BYTES_MAX, PATTERN_TOO_LONG } from "@ferrite/acl";
+import { Glob, GLOB_BYTES_MAX, KeyAccess, PATTERN_TOO_LONG } from "@ferrite/acl";
 import { dumpLibraries, readLibraries } from "../../../engine/rdb/payload.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
 import { container, write } from "../../../engine/commands/builders.ts";
@@ -8,16 +8,43 @@ import type {
   ContainerCommand,
   EdgeCommand,
   WriteCommand,
+  WriteContext,
 } from "../../../engine/commands/command.ts";
 import { basicCost, scriptCost, unpackingCharge } from "../../../engine/commands/costs.ts";
 import { quotedArgument, subcommandSyntaxText } from "../../../engine/commands/registry/refusal.ts";
-import type { Library, RestorePolicy } from "../../../engine/commands/views/scripts-view.ts";
+import type {
+  Library,
+  LibraryLoader,
+  RestorePolicy,
+} from "../../../engine/commands/views/scripts-view.ts";
 import { SCRIPT_FLAGS } from "../../../engine/commands/scripting/script-flags.ts";
 import { bytesOf, replyValue, wordSet, type ReplyValue } from "../replies.ts";
 import { helpCommand } from "../../../engine/commands/registry/help.ts";
-import { hasRedis88Payloads } from "../../../engine/replay/level-rules.ts";
+import { hasLibraryOwners, hasRedis88Payloads } from "../../../engine/replay/level-rules.ts";
 
 const FACTS = { group: "scripting", since: "7.0.0" } as const;
+
+/** A user that may write every key may also change every library. Any other user may change only its own. */
+function loaderOf({ user, budget, featureLevel }: WriteContext): LibraryLoader {
+  if (user === undefined || !hasLibraryOwners(featureLevel)) return { budget, refusal: () => null };
+  const hasAllKeys = user.keyFilter(0, KeyAccess.ReadWrite) === null;
+  return {
+    budget,
+    owner: user.name,
+    refusal: ({ name, owner = user.name }) =>
+      hasAllKeys || owner === user.name
+        ? null
+        : `NOPERM the library '${name}' belongs to another user`,
+  };
+}
+
+/** Replies with an error if the user may not delete one of the libraries. */
+function refusesDeletion(context: WriteContext, libraries: readonly Library[]): boolean {
+  const loader = loaderOf(context);
+  const refusal = libraries.map((library) => loader.refusal(library)).find((text) => text !== null);
+  if (refusal !== undefined) context.reply.error(refusal);
+  return refusal !== undefined;
+}
 
 const functionLoad: WriteCommand = write("function|load", FACTS, {
   summary: "Loads a function library",
@@ -26,7 +53,8 @@ const functionLoad: WriteCommand = write("function|load", FACTS, {
   syntax: "[REPLACE] function-code",
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   cost: scriptCost,
-  run: ({ argv, reply, scripts, budget, slots }) => {
+  run(context) {
+    const { argv, reply, scripts, slots } = context;
     const last = argv.count - 1;
     for (let index = 2; index < last; index++) {
       if (argv.isWord(index, "REPLACE")) continue;
@@ -36,7 +64,7 @@ const functionLoad: WriteCommand = write("function|load", FACTS, {
     // Cluster clients send the command to every shard, and the first call loads it for all of them.
     const isRepeated =
       slots?.isSharded === true && scripts.libraries.all.some((one) => one.code === code);
-    const library = scripts.libraries.load(code, last > 2 || isRepeated, budget);
+    const library = scripts.libraries.load(code, last > 2 || isRepeated, loaderOf(context));
     if (typeof library === "string") reply.error(library);
     else reply.bulkText(library.name);
   },
@@ -48,7 +76,10 @@ const functionDelete: WriteCommand = write("function|delete", FACTS, {
   syntax: "library-name",
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   cost: basicCost,
-  run: ({ argv, reply, scripts, slots }) => {
+  run(context) {
+    const { argv, reply, scripts, slots } = context;
+    const named = scripts.libraries.all.filter(({ name }) => name === argv.latin1(2));
+    if (refusesDeletion(context, named)) return;
     // Cluster clients send the command to every shard, and the first call deletes it for all of them.
     if (scripts.libraries.delete(argv.latin1(2)) || slots?.isSharded === true) reply.ok();
     else reply.error("ERR Library not found");
@@ -63,11 +94,13 @@ const functionFlush: WriteCommand = write("function|flush", FACTS, {
   syntax: "[flush-type: ASYNC | SYNC]",
   tips: ["request_policy:all_shards", "response_policy:all_succeeded"],
   cost: basicCost,
-  run: ({ argv, reply, scripts }) => {
+  run(context) {
+    const { argv, reply, scripts } = context;
     if (argv.count > 3) return reply.error(subcommandSyntaxText(argv, "FUNCTION"));
     if (argv.count === 3 && !argv.isWord(2, "ASYNC") && !argv.isWord(2, "SYNC")) {
       return reply.error("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
     }
+    if (refusesDeletion(context, scripts.libraries.all)) return undefined;
     scripts.libraries.clear();
     reply.ok();
   },
@@ -170,7 +203,7 @@ const functionRestore: WriteCommand = write("function|restore", FACTS, {
     const loaded =
       context.slots?.isSharded === true && policy === "append" ? scripts.libraries.all : [];
     const added = codes.filter((code) => !loaded.some((library) => library.code === code));
-    const error = scripts.libraries.restore(added, policy, context.budget);
+    const error = scripts.libraries.restore(added, policy, loaderOf(context));
     if (error === null) reply.ok();
     else reply.error(error);
   },

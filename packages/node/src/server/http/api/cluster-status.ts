@@ -1,5 +1,6 @@
 /** The route that describes this node, its shard's members and the other shards. */
 import { z } from "zod";
+import { memoryProblem } from "../../commands/ferrite/status.ts";
 import type { GossipRow } from "../../../cluster/replica/members/gossip-view.ts";
 import type { LivenessView } from "../../../cluster/replica/members/liveness-view.ts";
 import type { MemberView } from "../../../cluster/replica/replica-view.ts";
@@ -138,6 +139,7 @@ const STATUS = z.object({
   leader_id: z.string().nullable(),
   leader_name: z.string().nullable(),
   write_refusal: z.string().nullable().describe("The error that a write would currently return."),
+  memory_refusal: z.string().nullable().describe("Why writes that need memory fail."),
   not_ready: z.string().nullable().describe("The reason why this node is not ready for clients."),
   commit_index: z.int(),
   applied_index: z.int(),
@@ -190,6 +192,7 @@ function clusterStatus(node: HttpNode, isFerrocache: boolean): z.infer<typeof ST
     leader_id: replica.leaderId(),
     leader_name: members.find(({ isLeader }) => isLeader)?.name ?? null,
     write_refusal: replica.writeRefusal(),
+    memory_refusal: memoryProblem(node.server),
     not_ready: node.server.readinessRefusal(),
     commit_index: replica.commitIndex(),
     applied_index: replica.appliedIndex(),

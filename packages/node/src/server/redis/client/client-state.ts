@@ -27,6 +27,7 @@ import type {
 import type { WriteConditions } from "../../../engine/state-machine/transaction-record.ts";
 import type { QueuedRead } from "../../../engine/state-machine/write-client.ts";
 import type { ClientEndpoints } from "../../../security/authentication/client-endpoints.ts";
+import type { UserAccount } from "../../monitoring/user-accounts.ts";
 import type { ConnectionHost } from "./connection-host.ts";
 
 /**
@@ -124,6 +125,10 @@ export abstract class ClientState implements ClientView {
   protected readonly output: Output;
   /** The user as which the client acts. */
   readonly access: ClientAccess;
+  /** That user's account. It is null before a login, and for an API token. */
+  account: UserAccount | null = null;
+  /** The part of the client's counters that accounts have got already. */
+  readonly #accounted = { commands: 0, errors: 0, inputBytes: 0, outputBytes: 0 };
   readonly repeats: Repeats = new Repeats();
   #replyMode: "on" | "off" | "skipNext" = "on";
   /** The reply that is used while replies are off. It is created lazily. */
@@ -178,8 +183,7 @@ export abstract class ClientState implements ClientView {
   /** See ClientAccess.lend. */
   grantRights(rights: User, users: UserTable): void {
     this.access.lend(rights, users);
-    this.decoder.authenticated = true;
-    this.host.admissionControl.review(this);
+    this.#loginChanged();
   }
 
   logOut(users: UserTable): void {
@@ -188,14 +192,39 @@ export abstract class ClientState implements ClientView {
   }
 
   #loginChanged(): void {
-    this.decoder.authenticated = this.access.user !== null;
+    this.#followUser();
     this.host.admissionControl.review(this);
+  }
+
+  #followUser(): void {
+    const { user } = this.access;
+    this.decoder.authenticated = user !== null;
+    const account = this.host.accounts.of(user === null ? null : user.id);
+    if (account === this.account) return;
+    this.updateAccount();
+    this.account = account;
+  }
+
+  /** Adds what the client has done since the last call to its user's totals, so that requests need not count twice. */
+  updateAccount(): void {
+    const accounted = this.#accounted;
+    const totals = this.account?.totals;
+    if (totals !== undefined) {
+      totals.commands += this.commandCount - accounted.commands;
+      totals.errors += this.errorCount - accounted.errors;
+      totals.inputBytes += this.receivedBytes - accounted.inputBytes;
+      totals.outputBytes += this.sentBytes - accounted.outputBytes;
+    }
+    accounted.commands = this.commandCount;
+    accounted.errors = this.errorCount;
+    accounted.inputBytes = this.receivedBytes;
+    accounted.outputBytes = this.sentBytes;
   }
 
   /** Called when the users, or the rules for the implicit default user, have changed. */
   usersChanged(users: UserTable): void {
     this.access.refresh(users);
-    this.decoder.authenticated = this.access.user !== null;
+    this.#followUser();
   }
 
   get sentBytes(): number {

@@ -456,6 +456,7 @@ export abstract class ClientStream extends ClientState implements Guest, Notifie
     this.isGone = true;
     this.isClosing = true;
     this.stopTaking();
+    this.updateAccount();
     this.silence();
     this.input.clear();
     this.output.discard();

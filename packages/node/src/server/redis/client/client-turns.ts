@@ -4,8 +4,10 @@
  */
 import type { RunnableCommand } from "../../../engine/commands/command.ts";
 import type { CommandCounts } from "../../monitoring/statistics.ts";
+import type { UserAccount } from "../../monitoring/user-accounts.ts";
 
 export interface TurnTaker {
+  readonly account?: UserAccount | null;
   /** Resumes the client. If it runs out of time again, it re-queues itself at the back. */
   takeTurn(): void;
 }
@@ -40,9 +42,18 @@ export class ClientTurns {
   /** The time up to which usage is counted, or -1 while no requests are being processed. */
   #countedMs = -1;
   #isWatched = false;
+  readonly #users: { readonly activeCount: number };
+  /** The user whose requests are being processed, if it competes with others. */
+  #account: UserAccount | null = null;
+  #number = 0;
 
   /** `defer` runs a callback after the current turn. */
-  constructor(turnMsMax: number, defer: (run: () => void) => void) {
+  constructor(
+    turnMsMax: number,
+    defer: (run: () => void) => void,
+    users: { readonly activeCount: number } = { activeCount: 0 },
+  ) {
+    this.#users = users;
     this.#usualTurnMs = turnMsMax;
     this.#turnMsMax = turnMsMax;
     this.#nextTurnMs = turnMsMax;
@@ -50,14 +61,28 @@ export class ClientTurns {
   }
 
   /** Starts counting time for a client's requests. All times are monotonic. */
-  begin(nowMs: number): void {
+  begin(nowMs: number, account: UserAccount | null = null): void {
     this.#countedMs = nowMs;
+    this.#account = account?.isLimited === true ? account : null;
+  }
+
+  /** Whether a user that competes has yet to get its equal part of this turn. It gets that even if others have used up the budget. */
+  owes(account: UserAccount | null | undefined): boolean {
+    const { activeCount } = this.#users;
+    if (account?.isLimited !== true || activeCount < 2 || this.isHeld) return false;
+    return account.turn !== this.#number || account.turnMs < this.#turnMsMax / activeCount;
   }
 
   /** Counts the time up to `nowMs`. Code that has read the clock anyway calls this. */
   reach(nowMs: number): void {
     if (this.#countedMs < 0) return;
-    this.#spentMs += nowMs - this.#countedMs;
+    const tookMs = nowMs - this.#countedMs;
+    const account = this.#account;
+    if (account !== null) {
+      account.turnMs = tookMs + (account.turn === this.#number ? account.turnMs : 0);
+      account.turn = this.#number;
+    }
+    this.#spentMs += tookMs;
     this.#countedMs = nowMs;
     if (this.#spentMs < this.#turnMsMax * WATCHED_SHARE) return;
     this.isSpent = this.isHeld || this.#spentMs >= this.#turnMsMax;
@@ -105,8 +130,12 @@ export class ClientTurns {
     this.#nextTurnMs = this.#usualTurnMs;
     this.#spentMs = 0;
     this.isSpent = false;
+    this.#number++;
+    // A client that runs out of time queues again, and must not be visited twice.
+    let left = this.#waiting.size;
     for (const client of this.#waiting) {
-      if (this.isSpent) return;
+      if (left-- === 0 || (this.isSpent && this.#users.activeCount < 2)) return;
+      if (this.isSpent && !this.owes(client.account)) continue;
       this.#waiting.delete(client);
       client.takeTurn();
     }

@@ -1,6 +1,7 @@
 /** What all connections of a server share. It reaches the replica only through `WritePath` and `ReplicaView`. */
 import { dataLimitOf } from "../../../config/max-memory.ts";
 import { randomBytes } from "node:crypto";
+import { KeyAccess, type User } from "@ferrite/acl";
 import type { AccessControl } from "../../../security/authorization/access-control.ts";
 import type { AccessService } from "../../../security/authorization/access-service.ts";
 import { AT_REST_OFF, type AtRestView } from "../../../security/encryption-at-rest/at-rest-view.ts";
@@ -45,6 +46,7 @@ import { MisdirectedClients } from "../../monitoring/misdirected-clients.ts";
 import { ClientPause } from "../../monitoring/client-pause.ts";
 import { CommandWatch } from "../../monitoring/command-watch.ts";
 import { TlsStatistics } from "../../monitoring/tls-statistics.ts";
+import { UserAccounts, type UserAccount } from "../../monitoring/user-accounts.ts";
 import { Tracking } from "../../tracking/tracking.ts";
 import { FERRITE_VERSION } from "../../../engine/commands/ferrite-version.ts";
 import { ClientTurns } from "./client-turns.ts";
@@ -154,6 +156,8 @@ export abstract class ConnectionHost implements ServerView {
     this.flushRound.add(client),
   );
   readonly turns: ClientTurns;
+  readonly accounts: UserAccounts;
+  readonly after: (milliseconds: number, run: () => void) => void;
   readonly queuedWork: QueuedWork;
   readonly closings: TurnQueue;
   readonly tls: TlsStatistics = new TlsStatistics(() => this.countOverTls());
@@ -236,7 +240,18 @@ export abstract class ConnectionHost implements ServerView {
     // The detour through nextTick lets messages go to other nodes, which have their own subscribers, before local subscribers are flushed.
     const later = options.defer ?? ((run) => process.nextTick(() => setImmediate(run)));
     const defer = options.defer ?? ((run) => void setImmediate(run));
-    this.turns = new ClientTurns(this.limits.requestsPerTurnMs, defer);
+    this.after = options.after ?? ((milliseconds, run) => void setTimeout(run, milliseconds));
+    this.accounts = new UserAccounts({
+      users: () => this.guard.users(),
+      after: this.after,
+      monotonicMs: () => performance.now(),
+      processorMs: () => {
+        const { user, system } = this.process.cpuMicroseconds();
+        return (user + system) / 1000;
+      },
+      sharesTime: this.limits.sharesTime,
+    });
+    this.turns = new ClientTurns(this.limits.requestsPerTurnMs, defer, this.accounts);
     this.queuedWork = new QueuedWork(this.limits.queuedWorkMsMax);
     this.closings = new TurnQueue(this.limits.closingsPerTurnMax);
     this.flushRound = new FlushRound({
@@ -268,7 +283,7 @@ export abstract class ConnectionHost implements ServerView {
       post: options.messages ?? relayWithoutPeers(),
       shards,
       nowMs: () => this.clock.nowMs(),
-      after: options.after ?? ((milliseconds, run) => void setTimeout(run, milliseconds)),
+      after: this.after,
       publicationBytesMax: () => this.#config.peerFrameBytesMax - PEER_FRAME_OVERHEAD_BYTES,
       isSendingBehind: () => this.flushRound.isBehind,
       knowsUsers,
@@ -280,6 +295,7 @@ export abstract class ConnectionHost implements ServerView {
     this.tracking = new Tracking({
       knowsUsers,
       clientById: (id) => this.clientById(id),
+      keysOf: (client) => this.userOf(client)?.keyFilter(null, KeyAccess.None),
       keysMax: () => this.#config.trackingKeysMax,
       writer: () => this.writer,
       listens: (hasAny) => keyEvents[hasAny ? "listen" : "leave"](this.tracking),
@@ -340,6 +356,8 @@ export abstract class ConnectionHost implements ServerView {
 
   abstract readonly clientCount: number;
   abstract clients(): Iterable<ClientView>;
+  abstract userAccounts(): readonly UserAccount[];
+  abstract memoryRefusal(): string | null;
   abstract clientById(id: number): ClientView | undefined;
   /** Called when the connection's socket has closed. */
   abstract removed(connection: ClientView): void;
@@ -426,8 +444,12 @@ export abstract class ConnectionHost implements ServerView {
   }
 
   allows(client: ClientView, command: string): boolean {
-    const user = client.user === null ? undefined : this.guard.users().get(client.user);
+    const user = this.userOf(client);
     return user !== undefined && this.guard.allows(user, command);
+  }
+
+  userOf(client: ClientView): User | undefined {
+    return client.user === null ? undefined : this.guard.users().get(client.user);
   }
 
   blockProcess(milliseconds: number): void {

@@ -40,6 +40,7 @@ export class ConnectedClients {
    */
   review(): void {
     const users = this.#host.guard.users();
+    this.#host.accounts.usersChanged();
     for (const connection of this.byId.values()) {
       connection.usersChanged(users);
       this.#host.admissionControl.review(connection);

@@ -216,9 +216,11 @@ export class Connection extends ClientStream implements TurnTaker {
     const decoder = this.decoder;
     let at = from;
     let prefetchedTo = from;
-    const { turns, counters } = this.host;
+    const { turns, counters, accounts } = this.host;
     const sentBefore = counters.netOutputBytes;
-    turns.begin(performance.now());
+    const beganMs = performance.now();
+    const interrupted = accounts.run(this.account, beganMs);
+    turns.begin(beganMs, this.account);
     this.#dispatcher.begin(to);
     this.#decoding = true;
     // Another connection may be in the middle of this loop. It then parses its requests again.
@@ -257,7 +259,9 @@ export class Connection extends ClientStream implements TurnTaker {
     }
     lookahead.clear();
     this.#decoding = false;
-    turns.end(performance.now());
+    const endedMs = performance.now();
+    turns.end(endedMs);
+    accounts.run(interrupted, endedMs);
     return this.#stall === Stall.Closing ? to : at;
   }
 
@@ -288,6 +292,7 @@ export class Connection extends ClientStream implements TurnTaker {
   /** Stalls the request until the next turn unless it is exempt. `sentBefore` is `netOutputBytes` at the start of its batch. */
   #waitsForTurn(argv: Argv, takenBytes: number, sentBefore: number): boolean {
     const { statistics, turns, counters } = this.host;
+    if (turns.owes(this.account)) return false;
     const command = this.table.lookup(argv);
     const answeredBytes = counters.netOutputBytes - sentBefore + this.output.reply.pendingBytes;
     const { isHeld } = turns;

@@ -10,7 +10,11 @@
  */
 import { DROP_LOST } from "../../../engine/commands/drop-lost.ts";
 import { SYNTAX_ERROR } from "../../../engine/commands/error-texts.ts";
-import { isImportCommand, renamedImportRefusal } from "../../../engine/commands/import.ts";
+import {
+  commandCountOf,
+  isImportCommand,
+  renamedImportRefusal,
+} from "../../../engine/commands/import.ts";
 import type {
   CommandSpec,
   ReadCommand,
@@ -62,6 +66,7 @@ import { SHARED, slotOfRequest } from "../../../engine/commands/registry/request
 import { SHARED_IN_TRANSACTION } from "../../../engine/state-machine/slot-check.ts";
 import { SlotRouter } from "./slot-routing.ts";
 import { unsupportedClusterRefusal } from "../../commands/cluster/standalone-refusals.ts";
+import { RequestHolds } from "./request-holds.ts";
 import { takeScript } from "./script-handler.ts";
 
 export class Dispatcher {
@@ -71,6 +76,9 @@ export class Dispatcher {
   readonly #pipeline: Pipeline;
   readonly #reads: ReadConfirmation;
   readonly #transactions: TransactionHandler;
+  /** Null until a request may have to be held back. */
+  #holds: RequestHolds | null = null;
+  #mayHold = false;
   #router: SlotRouter | null = null;
   /** Null while no value is on disk. */
   #coldRequests: ColdRequests | null = null;
@@ -109,6 +117,12 @@ export class Dispatcher {
       this.#coldRequests.close();
       this.#coldRequests = null;
     }
+    const { account, host } = this.#client;
+    // A login among the requests may lead to a user with limits.
+    this.#mayHold =
+      account?.isLimited !== false || host.replica.settings.quotas.evicting.length > 0;
+    if (this.#mayHold)
+      (this.#holds ??= new RequestHolds(this.#client, this.#pipeline)).inputEnd = inputEnd;
     this.#followsRead = false;
     this.#admitted = this.#admittedBefore = null;
     this.#pipeline.requestsArrived();
@@ -143,6 +157,10 @@ export class Dispatcher {
     if (command === null) return this.#dispatchUnknown(argv, buffer, start, end);
     // As in Redis, this is set even for a rejected command, so that ACL LOG shows it in the client's info.
     client.lastCommand = command;
+    if (this.#mayHold) {
+      const outcome = this.#holds!.outcomeOf(command, argv, start);
+      if (outcome !== null) return outcome;
+    }
     if (
       this.#followsPublish &&
       (runsScript(command) || (isPublish(command) && transactions.isRunnable))
@@ -238,7 +256,7 @@ export class Dispatcher {
     }
     const refusal =
       refusalFor(command, argv, client, false, this.#transactions.database) ??
-      this.#rateRefusal(command);
+      this.#rateRefusal(command, argv);
     if (refusal !== null) return this.#deferOrReject(command, argv, refusal, sizeBytes);
     if (client.hasReservedPlace && !host.admissionControl.serves(client, command)) {
       host.statistics.of(command).rejectedCalls++;
@@ -312,9 +330,12 @@ export class Dispatcher {
    * Transaction commands are exempt, because the commands after a rejected MULTI would run individually; queued commands count. SELECT
    * counts but is never rejected, because later commands would run in the wrong database.
    */
-  #rateRefusal(command: RunnableCommand): string | null {
+  #rateRefusal(command: RunnableCommand, argv: Argv): string | null {
     if (command.kind === "transaction" || this.#coldRequests?.isResuming === true) return null;
-    const refusal = this.#client.host.guard.rateRefusal(this.#client);
+    const refusal = this.#client.host.guard.rateRefusal(
+      this.#client,
+      commandCountOf(command, argv),
+    );
     return refusal === null || command.name === "select" ? null : refusal;
   }
 

@@ -8,13 +8,17 @@ import type {
 import { PASSING_WRITE_BYTES } from "../client/client-turns.ts";
 import type { ConnectionHost } from "../client/connection-host.ts";
 import { TAKEN } from "./outcomes.ts";
-import type { QueuedWork } from "../../monitoring/statistics.ts";
+import type { CommandCounts, QueuedWork } from "../../monitoring/statistics.ts";
+import type { UserAccount } from "../../monitoring/user-accounts.ts";
 import { ValueType } from "@ferrite/storage";
 import { extractKeys } from "../../../engine/commands/registry/key-extraction.ts";
 import type { Argv } from "../../../engine/resp/argv.ts";
 import { SilentReply } from "../../../engine/resp/reply.ts";
 import type { ClientStream } from "../client/client-stream.ts";
 import { basicCost } from "../../../engine/commands/costs.ts";
+
+/** Any larger write may be slow, because it can hold tens of thousands of members. */
+const SHORT_WRITE_BYTES_MAX = 128 * 1024;
 
 interface Growth {
   readonly bytes: number;
@@ -94,6 +98,9 @@ export class WritesInFlight {
   readonly #queuedWork: QueuedWork;
   /** This connection's part of the queued work. Each completed write removes an equal share. */
   #workMicroseconds = 0;
+  /** Likewise its part of `UserAccount.queuedMicroseconds`. The user cannot change while writes are in flight. */
+  #account: UserAccount | null = null;
+  #userMicroseconds = 0;
 
   constructor(queuedWork: QueuedWork) {
     this.#queuedWork = queuedWork;
@@ -103,10 +110,26 @@ export class WritesInFlight {
     return this.#queuedWork.hasRoom(this.#workMicroseconds);
   }
 
-  /** Adds the expected apply time of the newest write, after its submission. */
-  expectWork(microseconds: number): void {
+  /** Counts the expected apply time of the latest write for the node, and for its user if that is limited. */
+  expectWork(
+    { host, account, lastInteractionAtMs }: ClientStream,
+    command: RunnableCommand,
+    counts: CommandCounts,
+    sizeBytes: number,
+  ): void {
+    const isShort =
+      sizeBytes <= SHORT_WRITE_BYTES_MAX && (counts.isBrief || command.flags.includes("fast"));
+    const microseconds = counts.recentWork.expectedMicroseconds(isShort);
+    // This lets followers apply a slow write concurrently with the leader. It costs a message to each node, so frequent commands skip it.
+    if (!isShort && !counts.cameAt(lastInteractionAtMs)) host.writePath.expectLongWrite();
     // The write may have completed already.
-    if (this.count > 0) this.#addWork(microseconds);
+    if (this.count === 0) return;
+    this.#addWork(microseconds);
+    if (account?.isLimited !== true) return;
+    const ownMicroseconds = Math.max(microseconds, isShort ? 0 : account.slowWriteMicroseconds);
+    this.#account = account;
+    this.#userMicroseconds += ownMicroseconds;
+    account.queue(ownMicroseconds);
   }
 
   #addWork(microseconds: number): void {
@@ -167,6 +190,11 @@ export class WritesInFlight {
     const command = this.oldest;
     if (command === undefined) throw new Error("invariant: an answer without a write");
     this.#addWork(-Math.round(this.#workMicroseconds / this.count));
+    if (this.#userMicroseconds > 0) {
+      const microseconds = Math.round(this.#userMicroseconds / this.count);
+      this.#userMicroseconds -= microseconds;
+      this.#account!.queue(-microseconds);
+    }
     this.answered++;
     this.#head++;
     if (this.#head === this.#tail) {

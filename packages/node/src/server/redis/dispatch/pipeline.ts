@@ -45,9 +45,6 @@ import type { Transaction } from "../transaction.ts";
 import { PausedRequests } from "./slot-routing.ts";
 import { ScriptOutput } from "./script-output.ts";
 
-/** Any larger write may be slow, because it can hold tens of thousands of members. */
-const SHORT_WRITE_BYTES_MAX = 128 * 1024;
-
 const READ_UNCONFIRMED =
   "CLUSTERDOWN the read was not confirmed, because the write before it failed";
 
@@ -110,6 +107,11 @@ export class Pipeline implements WriteClient {
    */
   get confirmsByWrite(): boolean {
     return this.#writes.count > 0 && this.#writes.added > this.#writesBeforeArrival;
+  }
+
+  /** An upper bound. */
+  get bytesInFlight(): number {
+    return this.#writes.bytes;
   }
 
   get deferredBytes(): number {
@@ -187,17 +189,11 @@ export class Pipeline implements WriteClient {
     refusal: string | null,
     hasBriefParts = true,
   ): number {
-    const { host, lastInteractionAtMs } = this.#client;
     countCommand(this.#client, command);
-    const counts = host.statistics.of(command);
+    const counts = this.#client.host.statistics.of(command);
     if (refusal === null) {
       counts.calls++;
-      const isSmall = hasBriefParts && sizeBytes <= SHORT_WRITE_BYTES_MAX;
-      const isShort = isSmall && (counts.isBrief || command.flags.includes("fast"));
-      this.#writes.expectWork(counts.recentWork.expectedMicroseconds(isShort));
-      // `expectLongWrite` lets followers apply a slow write concurrently with the leader. That costs a message to each
-      // node, so it is skipped for frequent commands.
-      if (!isShort && !counts.cameAt(lastInteractionAtMs)) host.writePath.expectLongWrite();
+      this.#writes.expectWork(this.#client, command, counts, hasBriefParts ? sizeBytes : Infinity);
       return TAKEN;
     }
     this.#writes.takeBack(sizeBytes);
@@ -243,7 +239,9 @@ export class Pipeline implements WriteClient {
   #takesLongRead(): boolean {
     if (this.#longReadsBehind !== this.#writes.added) this.#longReadCount = 0;
     this.#longReadsBehind = this.#writes.added;
-    return ++this.#longReadCount <= this.#client.host.limits.deferredLongReadsMax;
+    const { account, host } = this.#client;
+    const limit = account?.isLimited === true ? "competingLongReadsMax" : "deferredLongReadsMax";
+    return ++this.#longReadCount <= host.limits[limit];
   }
 
   #defer(buffer: Buffer, start: number, end: number, kind: DeferredKind, spelling = 0): number {
@@ -377,7 +375,10 @@ export class Pipeline implements WriteClient {
     const command = this.#writes.end();
     const { tracking, statistics } = this.#client.host;
     const tookMs = this.#startedMs - this.#writeStartedMs;
-    if (tookMs > 0) statistics.of(command).recentWork.took(tookMs);
+    if (tookMs > 0) {
+      statistics.of(command).recentWork.took(tookMs);
+      this.#client.account?.wrote(tookMs);
+    }
     if (this.#client.tracking !== null) tracking.ended(this.#client, command);
     if (command.name === "exec") this.#client.host.watch.showExec(this.#client, spelling);
     if (this.#client.errorCount !== this.#errorsBefore) countFailure(this.#client, command);

@@ -1,6 +1,12 @@
 /** Builds stopped and running nodes for the doctor's checks. */
 import { createUserTable, type UserTable } from "@ferrite/acl";
-import type { CheckedNode, LiveNode } from "../../../../src/diagnostics/doctor/checked-node.ts";
+import { Keyspace } from "@ferrite/storage";
+import { MemoryQuotas } from "../../../../src/engine/commands/memory-quotas.ts";
+import type {
+  CheckedNode,
+  LiveNode,
+  TenantFacts,
+} from "../../../../src/diagnostics/doctor/checked-node.ts";
 import { AT_REST_OFF } from "../../../../src/security/encryption-at-rest/at-rest-view.ts";
 import { commandCatalogue } from "../../../../src/engine/commands/registry/catalogue.ts";
 import { createCommandTable } from "../../../../src/server/commands/all-commands.ts";
@@ -40,9 +46,24 @@ export function running(
     externalSentinels: 0,
     misdirectedClient: null,
     nowMs: 1_700_000_000_000,
+    tenants: tenantsWith(),
     ...live,
   };
   return { ...stopped(settings), live: all };
+}
+
+export function tenantsWith(facts: Partial<TenantFacts> = {}): TenantFacts {
+  const { keyspace = new Keyspace({ hashSeed: 1 }) } = facts;
+  return {
+    keyspace,
+    quotas: new MemoryQuotas(keyspace),
+    memoryRefusal: null,
+    slowCommands: [],
+    accounts: [],
+    clusterNowMs: 1_700_000_000_000,
+    monotonicMs: 0,
+    ...facts,
+  };
 }
 
 /** A user table with the default user and these users. */

@@ -4,8 +4,9 @@ import type { CommandArgument, RunnableCommand } from "../../../../src/engine/co
 const MANY = 60_000;
 const LONG = "string.rep('m', 2e6)";
 const each = (count: number, words: string): string => `for i = 1, ${count} do call(${words}) end `;
-const GROUP =
-  "call('XGROUP', 'CREATE', key, 'g', 0) call('XREADGROUP', 'GROUP', 'g', 'c', 'COUNT', 20000, 'STREAMS', key, '>')";
+const group = (suffix: string, count: number): string =>
+  `call('XGROUP', 'CREATE', key, 'g' .. ${suffix}, 0) call('XREADGROUP', 'GROUP', 'g' .. ${suffix}, 'c' .. ${suffix}, 'COUNT', ${count}, 'STREAMS', key, '>') `;
+const GROUP = group("''", 20_000) + group("('n'):rep(1e5)", 3000);
 
 /**
  * The shapes of the test data: many short elements; a few long elements among short ones, which sampling misses; and elements with
@@ -77,6 +78,9 @@ export const FILLERS: Readonly<Record<string, readonly string[]>> = {
 export const keysOf = (family: string): string[] =>
   FILLERS[family].map((_, at) => `${family}:${at}`);
 
+/** Appended to the names of keys, groups and consumers. A command may copy or compare a name for each of its elements. */
+export const LONG_NAME: string = "n".repeat(100_000);
+
 const INTEGERS = ["0", "0", "1", "1", "-1", "-1", "10", "3000", "50000", "-50000", "20000000"];
 const DOUBLES = ["0", "0.001", "0.5", "1", "1", "50000"];
 const VECTOR = "AAA1".repeat(64);
@@ -111,7 +115,9 @@ export class RequestMaker {
   #keys: readonly string[] = [];
   #repeats = 1;
   #optionChance = 0;
-  #isDistinct = false;
+  #order: "equal" | "random" | "ascending" = "equal";
+  #elementCount = 0;
+  #suffix = "";
 
   /** `given` holds values that come from the node, such as payloads, keyed by `command argument` or by argument name. */
   constructor(random: () => number, given: Readonly<Record<string, readonly string[]>>) {
@@ -119,14 +125,17 @@ export class RequestMaker {
     this.#given = given;
   }
 
-  make(command: RunnableCommand): string[] {
+  make(command: RunnableCommand, hasLongNames: boolean): string[] {
     const families = [command.name.split(".")[0], command.group].filter((name) => name in FILLERS);
     const keys = keysOf(families.at(-1) ?? this.#pick(Object.keys(FILLERS)));
     this.#command = command.name;
     this.#keys = this.#pick([keys, [this.#pick(keys)], [this.#pick(keys), "new"]]);
-    this.#repeats = this.#pick([1, 2, 20, 3000]);
+    const repeatsKeys = command.arguments.some(hasRepeatedKey);
+    this.#repeats = this.#pick(hasLongNames ? [repeatsKeys ? 20 : 3000] : [1, 2, 20, 3000]);
     this.#optionChance = this.#pick([0, 0.3, 0.8]);
-    this.#isDistinct = this.#random() < 0.6;
+    this.#order = this.#pick(["equal", "random", "ascending"]);
+    this.#elementCount = 0;
+    this.#suffix = hasLongNames ? LONG_NAME : "";
     return [
       ...command.name.split("|"),
       ...command.arguments.flatMap((argument) => this.#words(argument)),
@@ -147,24 +156,31 @@ export class RequestMaker {
     if (type === "pure-token") return [];
     if (type === "oneof") return this.#words(this.#pick(parts));
     if (type === "block") return parts.flatMap((part) => this.#words(part));
-    if (type === "key") return [this.#pick(this.#keys)];
+    if (type === "key") return [this.#pick(this.#keys) + this.#suffix];
     if (/^num(keys|fields|ids)$/.test(name)) return [String(this.#repeats)];
     const label = `${this.#command} ${name}`;
     const known =
       this.#given[label] ??
       this.#given[name] ??
       VALUES.find(([pattern]) => pattern.test(label))?.[1];
-    if (known !== undefined) return [this.#pick(known)];
+    if (known !== undefined)
+      return [this.#pick(known) + (/^(group|consumer)(name)?$/.test(name) ? this.#suffix : "")];
     if (type === "unix-time") return [name.endsWith("-seconds") ? "1900000000" : "1900000000000"];
     // One invalid number among thousands would make nearly every long request fail early.
     if (type === "integer") return [this.#pick(this.#repeats > 20 ? ["1", "3000"] : INTEGERS)];
     if (type === "double") return [this.#pick(this.#repeats > 20 ? ["0.5", "1"] : DOUBLES)];
-    return [this.#isDistinct ? String(1 + Math.floor(this.#random() * 20_000)) : "1"];
+    if (this.#order === "ascending") return [String(++this.#elementCount)];
+    return [this.#order === "random" ? String(1 + Math.floor(this.#random() * 20_000)) : "1"];
   }
 
   #pick<Item>(items: readonly Item[]): Item {
     return items[Math.floor(this.#random() * items.length)];
   }
+}
+
+function hasRepeatedKey({ type, flags = [], arguments: parts = [] }: CommandArgument): boolean {
+  if (!flags.includes("multiple")) return parts.some(hasRepeatedKey);
+  return type === "key" || parts.some((part) => part.type === "key");
 }
 
 const many = (count: number, make: (at: number) => string): string[] =>

@@ -20,6 +20,7 @@ import {
   ENDLESS_SCRIPTS,
   FILLERS,
   keysOf,
+  LONG_NAME,
   RequestMaker,
   SEARCH_REQUESTS,
   SEARCH_SETUP,
@@ -67,6 +68,7 @@ for (const [at, filler] of Object.values(FILLERS).flat().entries()) {
   if (reply !== ":1\r\n") throw new Error(`${allKeys[at]}: ${reply}`);
 }
 call("EVAL", "for i = 1, 30000 do redis.call('SET', string.rep('m', i % 300) .. i, 1) end", "0");
+for (const key of allKeys) call("COPY", key, key + LONG_NAME);
 const snapshot = snapshotOf(keyspace);
 const replica = restored(snapshot);
 
@@ -130,8 +132,10 @@ function reset(words: readonly string[]): void {
     restore.write(snapshot);
     restore.end();
   }
-  for (const key of allKeys) if (words.includes(key)) call("COPY", `kept ${key}`, key, "REPLACE");
-  call("DEL", "new");
+  for (const key of allKeys)
+    for (const name of [key, key + LONG_NAME])
+      if (words.includes(name)) call("COPY", `kept ${key}`, name, "REPLACE");
+  call("DEL", "new", `new${LONG_NAME}`);
   while (keyspace.hasWaste) keyspace.makeRoom();
 }
 
@@ -285,13 +289,13 @@ for (const command of node.table.commands.flatMap((spec) =>
       for (const words of SEARCH_REQUESTS[command.name]) examine(finding, [command.name, ...words]);
       return;
     }
-    const enough = command.name.startsWith("flush") ? 1 : requestsEach;
+    const enough = /^(flush|ferrite\.delete)/.test(command.name) ? 1 : requestsEach;
     for (
       let tried = 0;
       finding.succeeded < enough && tried < (finding.succeeded === 0 ? 1000 : 8 * enough);
       tried++
     ) {
-      const words = maker.make(command);
+      const words = maker.make(command, tried % 3 === 1);
       examine(finding, random() < 0.1 ? words.slice(0, 1 + Math.floor(random() * 8)) : words);
     }
   });

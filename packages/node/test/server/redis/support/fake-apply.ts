@@ -1,6 +1,7 @@
 /** Applies submitted records as the state machine would, without a log or permission checks. */
 import type { Keyspace } from "@ferrite/storage";
 import { Computations } from "../../../../src/engine/commands/computations.ts";
+import { MemoryQuotas } from "../../../../src/engine/commands/memory-quotas.ts";
 import type { CommandTable } from "../../../../src/engine/commands/registry/table.ts";
 import { SilentReply } from "../../../../src/engine/resp/reply.ts";
 import { FEATURE_LEVEL_MAX } from "../../../../src/engine/feature-level.ts";
@@ -9,7 +10,7 @@ import { ApplyContext } from "../../../../src/engine/state-machine/apply-context
 import type { ApplyListener } from "../../../../src/engine/state-machine/apply-listener.ts";
 import { BatchReader } from "../../../../src/engine/state-machine/batch.ts";
 import { readCommandRecord } from "../../../../src/engine/state-machine/command-record.ts";
-import { ImportTable } from "../../../../src/engine/state-machine/imports-in-apply.ts";
+import { ImportTable } from "../../../../src/engine/state-machine/import-table.ts";
 import { CommandsInApply } from "../../../../src/engine/state-machine/commands-in-apply.ts";
 import { KeyChanges } from "../../../../src/engine/state-machine/key-changes.ts";
 import { isTransaction } from "../../../../src/engine/state-machine/transaction-record.ts";
@@ -54,6 +55,13 @@ export class FakeApply {
     const { changes, searchIndexes } = this;
     this.scripts = scriptsOver(table, keyspace, { changes, searchIndexes });
     const shards = new ShardState();
+    const settings = { current: defaultAgreedSettings(), quotas: new MemoryQuotas(keyspace) };
+    const budget = new Budget({
+      keyspace,
+      settings,
+      members: { level: FEATURE_LEVEL_MAX },
+      ceilingBytes: () => Infinity,
+    });
     this.#context = new ApplyContext(keyspace, new SilentReply(), {
       changes,
       scripts: this.scripts,
@@ -61,12 +69,7 @@ export class FakeApply {
       computations: new Computations(),
       requestTimes: new RequestTimes(),
       searchIndexes,
-      budget: new Budget({
-        keyspace,
-        settings: { current: defaultAgreedSettings() },
-        members: { level: FEATURE_LEVEL_MAX },
-        ceilingBytes: () => Infinity,
-      }),
+      budget,
       members: this.members,
     });
     const check = { refusal: () => null, prefixRefusal: () => null } as unknown as WriteCheck;
@@ -76,7 +79,8 @@ export class FakeApply {
       ...parts,
       imports: new ImportTable(),
       listener: LISTENER,
-      settings: { current: defaultAgreedSettings() },
+      settings,
+      budget,
       refusesWhenFull: false,
     }));
     this.#transactions = new TransactionsInApply({ ...parts, changes, commands });

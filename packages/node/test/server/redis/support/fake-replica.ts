@@ -8,6 +8,7 @@ import {
 } from "../../../../src/cluster/replica/members/liveness-view.ts";
 import type { NodeId, Role } from "@ferrite/raft";
 import { Keyspace, type ColdValues } from "@ferrite/storage";
+import { MemoryQuotas } from "../../../../src/engine/commands/memory-quotas.ts";
 import { defaultAgreedSettings } from "../../../../src/engine/commands/agreed-settings.ts";
 import type { ReadRun } from "../../../../src/engine/commands/command.ts";
 import type { CommandTable } from "../../../../src/engine/commands/registry/table.ts";
@@ -338,6 +339,7 @@ export class FakeReplica implements WritePath, ReplicaView {
   }
   readonly settings: ReplicaView["settings"] = {
     current: defaultAgreedSettings(),
+    quotas: new MemoryQuotas(this.keyspace),
     defaultConsistency: "lease",
     propose: (_changes, _actorId, done) => done(null),
   };

@@ -49,6 +49,7 @@ const configResetstat: EdgeCommand = edge("config|resetstat", "server", {
   flags: ["admin", "noscript", "loading", "stale"],
   run: ({ reply, server }) => {
     server.statistics.reset();
+    for (const account of server.userAccounts()) account.resetTotals();
     reply.ok();
   },
 });

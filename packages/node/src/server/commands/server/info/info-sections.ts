@@ -8,6 +8,7 @@ import { memoryLines } from "./info-memory.ts";
 import { persistenceLines } from "./info-persistence.ts";
 import { replicationLines } from "./info-replication.ts";
 import { serverLines } from "./info-server.ts";
+import { quotaLines, userLines } from "./info-tenants.ts";
 import { statisticsLines } from "./info-statistics.ts";
 import type { CredentialHealth } from "../../../../platform/tls/live-credentials.ts";
 import { certificateDaysLeft } from "../../../../engine/commands/certificate-days.ts";
@@ -154,6 +155,8 @@ export function infoSections(parties: Parties): readonly InfoSection[] {
     section("Tiering", tieringLines),
     section("Security", securityLines),
     section("Certificates", certificateLines),
+    { ...section("Userstats", () => userLines(parties)), isDefault: false },
+    { ...section("Quotas", () => quotaLines(parties)), isDefault: false },
     section("Keyspace", keyspaceLines),
   ];
 }

@@ -1,7 +1,16 @@
 /** The slow log and the hot keys. Each node has its own, which these views merge. */
 import { useState } from "preact/hooks";
 import { nameText } from "./bytes-text.ts";
-import { itemsOf, pairsOf, QUIETLY, Reader, textOf, type Command, type Reply } from "./data-api.ts";
+import {
+  itemsOf,
+  pairsOf,
+  QUIETLY,
+  Reader,
+  textOf,
+  type Command,
+  type Options,
+  type Reply,
+} from "./data-api.ts";
 import { Button, Form, Name, Problem, Select, Table } from "./elements.tsx";
 import { bytes, duration, sum, time, whole } from "./formats.ts";
 import { Result, useAction, useLoad } from "./loading.tsx";
@@ -19,11 +28,14 @@ const DURATIONS = ["10", "60", "600"].map(
 );
 
 /** Returns the replies, and a text that names the nodes that failed. Throws if all fail. */
-async function askNodes(nodes: string[], command: Command) {
+export async function askNodes(nodes: string[], command: Command, options: Options = {}) {
   const replies: NodeReply[] = [];
   const errors = new Map<string, NodeError>();
   const ask = async (node: string) =>
-    replies.push({ node, reply: await new Reader({ node }).read(command, QUIETLY) });
+    replies.push({
+      node,
+      reply: await new Reader({ node }).read(command, { ...QUIETLY, ...options }),
+    });
   await Promise.all(
     nodes.map((node) => ask(node).catch((error: unknown) => errors.set(node, nodeError(error)))),
   );
@@ -33,7 +45,7 @@ async function askNodes(nodes: string[], command: Command) {
 }
 
 /** The chosen nodes, and the control that chooses them. */
-function useNodes({ nodes }: Session) {
+export function useNodes({ nodes }: Session) {
   const [node, setNode] = useState("");
   const options = ["", ...nodes].map((name) => [name, name || "All nodes"] as const);
   const select = nodes.length > 1 && (
@@ -45,7 +57,7 @@ function useNodes({ nodes }: Session) {
 export function SlowLog({ session, isShown }: Props) {
   const [nodes, select] = useNodes(session);
   const load = useLoad(
-    isShown && (() => askNodes(nodes, ["SLOWLOG", "GET", String(SLOW_ENTRIES_MAX)])),
+    isShown && (() => askNodes(nodes, ["SLOWLOG", "GET", String(SLOW_ENTRIES_MAX), "WITHUSERS"])),
     [nodes.join()],
   );
   const quoted = (word: string) => (word.includes(" ") ? `"${word.replaceAll('"', '\\"')}"` : word);
@@ -55,7 +67,7 @@ export function SlowLog({ session, isShown }: Props) {
         itemsOf(reply).map((entry) => ({ node, entry: itemsOf(entry) })),
       )
       .sort((one, other) => Number(other.entry[1]) - Number(one.entry[1]))
-      .map(({ node, entry: [, seconds, microseconds, words, address, name] }) => [
+      .map(({ node, entry: [, seconds, microseconds, words, address, name, user] }) => [
         <span class="state">{time.format(1000 * Number(seconds))}</span>,
         <span class="state">{node}</span>,
         duration(Number(microseconds)),
@@ -64,11 +76,12 @@ export function SlowLog({ session, isShown }: Props) {
             .map((word) => quoted(nameText(textOf(word))))
             .join(" ")}
         </bdi>,
+        <Name bytes={textOf(user)} />,
         <span class="state">
           {name !== "" && <Name bytes={textOf(name)} />} <small>{textOf(address)}</small>
         </span>,
       ]);
-  const columns = ["Time", "Node", "#Duration", "Command", "Client"];
+  const columns = ["Time", "Node", "#Duration", "Command", "User", "Client"];
   return (
     <>
       <Form onSubmit={load.reload}>

@@ -21,12 +21,14 @@ import {
 } from "./node-api.ts";
 import { Overview } from "./overview.tsx";
 import { navigate, route } from "./route.ts";
+import { UsersView } from "./users-view.tsx";
 
 const POLL_MS = 3000;
 const TABS = [
   { id: undefined, title: "Overview", View: Overview },
   { id: "keys", title: "Keys", View: KeysView },
   { id: "memory", title: "Memory", View: MemoryView },
+  { id: "users", title: "Users", View: UsersView },
   { id: "slow-log", title: "Slow log", View: SlowLog },
   { id: "hot-keys", title: "Hot keys", View: HotKeys },
 ];

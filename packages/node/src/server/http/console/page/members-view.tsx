@@ -42,6 +42,7 @@ export interface Status {
   leader_id: string | null;
   leader_name: string | null;
   write_refusal: string | null;
+  memory_refusal: string | null;
   not_ready: string | null;
   commit_index: number;
   applied_index: number;
@@ -70,6 +71,7 @@ export function summaryOf(status: Status): { text: string; isHealthy: boolean } 
       : refusal !== null
         ? `This node rejects writes: ${refusal}.`
         : notReady !== null && `Not ready for clients: ${notReady}.`,
+    status.memory_refusal && "Writes that need memory fail with OOM.",
     ...others.map(
       (shard) => shard.leader_name === null && `Shard ${shard.id} has no known leader.`,
     ),
