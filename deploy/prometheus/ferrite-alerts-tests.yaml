@@ -319,6 +319,52 @@ tests:
               summary: full has 2 corrupt or missing segments of cold values
               description: The node has not been able to fetch them from the other members. It cannot serve the affected keys.
 
+  - name: a full quota, slow writes and a user that is held back
+    interval: 30s
+    input_series:
+      - { series: 'ferrite_quota_used_bytes{job="kv", instance="a", quota="jobs:*"}', values: 95x40 }
+      - { series: 'ferrite_quota_limit_bytes{job="kv", instance="a", quota="jobs:*", policy="noeviction"}', values: 100x40 }
+      - { series: 'ferrite_quota_refused_writes_total{job="kv", instance="a", quota="jobs:*"}', values: 0+5x40 }
+      - { series: 'ferrite_quota_used_bytes{job="kv", instance="a", quota="cache:*"}', values: 99x40 }
+      - { series: 'ferrite_quota_limit_bytes{job="kv", instance="a", quota="cache:*", policy="allkeys-lru"}', values: 100x40 }
+      - { series: 'ferrite_quota_refused_writes_total{job="kv", instance="a", quota="cache:*"}', values: 3x40 }
+      - { series: 'ferrite_write_duration_seconds_bucket{job="kv", instance="a", le="0.25"}', values: 0+90x40 }
+      - { series: 'ferrite_write_duration_seconds_bucket{job="kv", instance="a", le="1"}', values: 0+100x40 }
+      - { series: 'ferrite_write_duration_seconds_bucket{job="kv", instance="a", le="+Inf"}', values: 0+100x40 }
+      - { series: 'ferrite_write_duration_seconds_bucket{job="kv", instance="b", le="0.25"}', values: 0+100x40 }
+      - { series: 'ferrite_write_duration_seconds_bucket{job="kv", instance="b", le="+Inf"}', values: 0+100x40 }
+      - { series: 'ferrite_user_waited_seconds_total{job="kv", instance="a", user="batch"}', values: 0+27x40 }
+      - { series: 'ferrite_user_waited_seconds_total{job="kv", instance="a", user="shop"}', values: 0+1x40 }
+    alert_rule_test:
+      - eval_time: 18m
+        alertname: FerriteMemoryQuotaNearlyFull
+        exp_alerts:
+          - exp_labels: { severity: warning, job: kv, quota: "jobs:*" }
+            exp_annotations:
+              summary: The quota jobs:* of kv is 95% full
+              description: At the quota, writes to its keys fail with OOM.
+      - eval_time: 18m
+        alertname: FerriteMemoryQuotaRefuses
+        exp_alerts:
+          - exp_labels: { severity: critical, job: kv, quota: "jobs:*" }
+            exp_annotations:
+              summary: The quota jobs:* of kv refuses writes
+              description: Delete some of its keys, or raise memory-quota. Other keys are not affected.
+      - eval_time: 18m
+        alertname: FerriteWritesSlow
+        exp_alerts:
+          - exp_labels: { severity: warning, job: kv, instance: a }
+            exp_annotations:
+              summary: One write in a hundred at a takes more than 250 ms
+              description: "`ferrite doctor` names slow requests, their users and slow disks."
+      - eval_time: 18m
+        alertname: FerriteUserHeldBack
+        exp_alerts:
+          - exp_labels: { severity: warning, job: kv, user: batch }
+            exp_annotations:
+              summary: The requests of batch at kv wait most of the time
+              description: The user needs more than its share of the time, or than its work-per-sec.
+
   - name: a certificate that ends, files that are not good, a key that is gone
     interval: 30s
     input_series:

@@ -155,6 +155,37 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of maxdisk"
           description: At the quota, no more values move to disk, and writes fail with OOM once the memory is full too.
+      - alert: FerriteMemoryQuotaNearlyFull
+        expr: max by (job, quota) (ferrite_quota_used_bytes / ignoring (policy) ferrite_quota_limit_bytes{policy="noeviction"}) > 0.9
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The quota {{ $labels.quota }} of {{ $labels.job }} is {{ $value | humanizePercentage }} full"
+          description: At the quota, writes to its keys fail with OOM.
+      - alert: FerriteMemoryQuotaRefuses
+        expr: max by (job, quota) (increase(ferrite_quota_refused_writes_total[5m])) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "The quota {{ $labels.quota }} of {{ $labels.job }} refuses writes"
+          description: Delete some of its keys, or raise memory-quota. Other keys are not affected.
+      - alert: FerriteWritesSlow
+        expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(ferrite_write_duration_seconds_bucket[5m]))) > 0.25
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "One write in a hundred at {{ $labels.instance }} takes more than 250 ms"
+          description: "`ferrite doctor` names slow requests, their users and slow disks."
+      - alert: FerriteUserHeldBack
+        expr: max by (job, user) (rate(ferrite_user_waited_seconds_total[5m])) > 0.5
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The requests of {{ $labels.user }} at {{ $labels.job }} wait most of the time"
+          description: The user needs more than its share of the time, or than its work-per-sec.
       - alert: FerriteSegmentsMissing
         expr: ferrite_tiering_missing_segments > 0
         for: 2m
