@@ -105,7 +105,8 @@ export {
   type Counter,
 } from "./keyspace/values/stream/stream-head.ts";
 export { UNKNOWN_READ, type GroupRecord } from "./keyspace/values/stream/group-record.ts";
-export { SWEPT_FIELDS_MAX } from "./keyspace/values/hash/hashes.ts";
+export { ENCODING_EXPIRING } from "./keyspace/values/collection-entries.ts";
+export { SWEPT_ELEMENTS_MAX } from "./keyspace/values/expiry/expiring-elements.ts";
 export { Keyspace, type KeyspaceApi, type KeyspaceOptions } from "./keyspace/keyspace.ts";
 export {
   SnapshotReader as KeyspaceSnapshotReader,

@@ -85,7 +85,7 @@ and order. It never modifies included files and never writes secrets. \`CONFIG G
 
 ## A file written for Redis
 
-The stock \`redis.conf\` of Redis 7.0 to 8.8, including Debian's, loads unchanged, and the settings listed on this page take effect. These
+The stock \`redis.conf\` of Redis 7.0 to 8.12, including Debian's, loads unchanged, and the settings listed on this page take effect. These
 directives are handled specially:
 
 | Directive | Behavior |

@@ -12,7 +12,14 @@ import { outputBufferFields, outputBufferLimitsOf } from "./output-buffers.ts";
 import { resolvePath, type ResolvedPath } from "./file/resolve-path.ts";
 import { baseDirectoriesFor } from "./resolve-paths.ts";
 import { FIXED_SETTINGS, fixedSetting } from "./redis/fixed-settings.ts";
-import { fieldOfName, settingNames, SETTINGS, type Setting, type SettingField } from "./schema.ts";
+import {
+  acceptedNames,
+  SETTING_FIELDS,
+  fieldOfName,
+  SETTINGS,
+  type Setting,
+  type SettingField,
+} from "./schema.ts";
 import { shownValue } from "./show.ts";
 
 /** Called after a change, with the new configuration and the fields in which it differs from the one before. */
@@ -250,7 +257,9 @@ export class Settings implements SettingsView {
 }
 
 function allNames(): string[] {
-  return [...settingNames(), ...FIXED_SETTINGS.map((setting) => setting.name)];
+  // Every name of Redis has hyphens only.
+  const names = SETTING_FIELDS.flatMap(acceptedNames).filter((name) => !name.includes("_"));
+  return [...names, ...FIXED_SETTINGS.map((setting) => setting.name)];
 }
 
 /** The checks that Redis makes before it parses any value: each name is known, mutable and not repeated. */

@@ -11,9 +11,10 @@ import type { Journal } from "./journal.ts";
 import type { Pages } from "./pages/pages.ts";
 import type { Sizes } from "./sizes.ts";
 
-export const UsageFigure = { Bytes: 0, Keys: 1, VolatileKeys: 2 } as const;
+/** The last two count only the keys that are not blessed. */
+export const UsageFigure = { Bytes: 0, Keys: 1, EvictableKeys: 2, VolatileKeys: 3 } as const;
 export type UsageFigure = (typeof UsageFigure)[keyof typeof UsageFigure];
-const FIGURES = 3;
+const FIGURES = 4;
 
 /** Stands for all keys of a database where the index of a prefix is expected, and for a key that has none of the prefixes. */
 export const NO_PREFIX = -1;
@@ -150,6 +151,8 @@ export class KeyUsage implements EntryMeter {
   #addKey(ref: EntryRef, prefix: number, sign: number, bytes: number): void {
     this.#add(ref, prefix, UsageFigure.Bytes, sign * bytes);
     this.#add(ref, prefix, UsageFigure.Keys, sign);
+    if (this.#live.marks?.has(ref) === true) return;
+    this.#add(ref, prefix, UsageFigure.EvictableKeys, sign);
     if (this.#live.store.entries.hasExpiry(ref))
       this.#add(ref, prefix, UsageFigure.VolatileKeys, sign);
   }

@@ -35,6 +35,8 @@ import { defaultCollectionLimits, type CollectionLimits } from "./values/collect
 import { CollectionEntries, type PagedValue } from "./values/collection-entries.ts";
 import { Collections, pagedValueOf } from "./values/stored-types.ts";
 import type { Hashes } from "./values/hash/hashes.ts";
+import type { BlessedKeys } from "./blessed-keys.ts";
+import type { Deadlines } from "./values/expiry/deadlines.ts";
 import type { Lists } from "./values/list/lists.ts";
 import type { Sets } from "./values/set/sets.ts";
 import {
@@ -48,6 +50,7 @@ import type { SortedSets } from "./values/sorted-set/sorted-sets.ts";
 import type { Streams } from "./values/stream/streams.ts";
 import { Pages } from "./pages/pages.ts";
 import type { VectorSets } from "./values/vector-set/vector-sets.ts";
+import { TYPE_MASK } from "./values/value-type.ts";
 
 /**
  * Large collections are B-trees, whose nodes are called pages. This many pages of deleted collections are freed before
@@ -77,6 +80,8 @@ export class Keyspace extends KeyspaceReader {
   readonly sets: Sets;
   readonly sortedSets: SortedSets;
   readonly hashes: Hashes;
+  readonly deadlines: Deadlines;
+  readonly blessed: BlessedKeys;
   readonly streams: Streams;
   readonly sketches: Sketches;
   readonly vectorSets: VectorSets;
@@ -121,6 +126,8 @@ export class Keyspace extends KeyspaceReader {
     this.sets = collections.sets;
     this.sortedSets = collections.sortedSets;
     this.hashes = collections.hashes;
+    this.deadlines = collections.deadlines;
+    this.blessed = collections.blessed;
     this.streams = collections.streams;
     this.sketches = collections.sketches;
     this.vectorSets = collections.vectorSets;
@@ -289,12 +296,13 @@ export class Keyspace extends KeyspaceReader {
     return this.live.remove(buffer, start, end, nowMs);
   }
 
-  /** Copies the value and expiry of `ref` to the key `to`, replacing any existing value. */
+  /** Copies the value, expiry and mark of `ref` to the key `to`, replacing any existing value. */
   copyTo(ref: EntryRef, to: ByteRange, nowMs: number): EntryRef {
     const copied = this.live.copyTo(ref, to, nowMs);
     if (copied !== ref && (this.live.store.entries.typeByte(copied) & HAS_PAGES) !== 0) {
       this.#pagedOf(copied).separate(copied);
     }
+    this.blessed.set(copied, this.blessed.has(ref));
     return copied;
   }
 
@@ -303,8 +311,10 @@ export class Keyspace extends KeyspaceReader {
     const hasPages = (this.live.store.entries.typeByte(ref) & HAS_PAGES) !== 0;
     const paged = hasPages ? this.#pagedOf(ref) : null;
     paged?.leaveKey?.(ref);
+    const isBlessed = this.blessed.set(ref, false);
     const moved = this.live.moveTo(ref, to, nowMs);
     paged?.takeKey?.(moved);
+    this.blessed.set(moved, isBlessed);
     return moved;
   }
 
@@ -313,13 +323,24 @@ export class Keyspace extends KeyspaceReader {
    * value is restored. The `KeyObserver` is not notified.
    */
   exchange(ref: EntryRef, key: ByteRange, build: () => boolean): boolean {
+    const wasBlessed = ref !== 0 && this.blessed.set(ref, false);
+    const typeByte = ref === 0 ? -1 : this.live.store.entries.typeByte(ref);
+    let isReplaced = false;
     try {
-      return exchangeValue(this.live, ref, key, build);
+      return (isReplaced = exchangeValue(this.live, ref, key, build));
     } finally {
-      // Two hashes with the same earliest deadline share one record in the calendar, which left with the discarded one.
+      this.live.replacedTypeByte = typeByte;
+      // Two collections with the same earliest deadline share one record in the calendar, which left with the discarded one.
       const kept = ref === 0 ? 0 : this.live.find(key.buffer, key.start, key.end, 0);
-      if (kept !== 0) this.hashes.paged.ensureListed(kept);
+      if (kept !== 0) this.deadlines.ensureListed(kept);
+      if (wasBlessed && !isReplaced) this.blessed.set(kept, true);
     }
+  }
+
+  /** The type of the value that the last new value has replaced, or null if its key was new. */
+  get replacedType(): number | null {
+    const typeByte = this.live.replacedTypeByte;
+    return typeByte < 0 ? null : typeByte & TYPE_MASK;
   }
 
   /** Removes the keys of all databases. */
@@ -375,7 +396,8 @@ export class Keyspace extends KeyspaceReader {
     const { entries } = this.live.store;
     entries.exchange(first, second);
     this.journal.onRollBack(() => entries.exchange(first, second));
-    this.hashes.paged.calendar.exchange(first, second);
+    this.deadlines.calendar.exchange(first, second);
+    this.blessed.trees.exchange(first, second);
   }
 
   groupKeys(groupOf: GroupOf): KeyGroups {
@@ -428,6 +450,7 @@ export class Keyspace extends KeyspaceReader {
       settle: (onInvalid) => {
         settleRestoredPages(this.live, this.#pages, this.#collections, onInvalid);
         this.#flushed.recount();
+        this.blessed.restored();
         this.usage.recount();
       },
       clear: () => this.clear(),

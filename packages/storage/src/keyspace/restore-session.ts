@@ -13,7 +13,7 @@ import { HAS_PAGES, type LiveEntries } from "./entries/live-entries.ts";
 import type { EntryRef } from "./entries/ports.ts";
 import { copyWords, WORD_COPY_BYTES_MAX, wordsOf } from "./entries/copy-bytes.ts";
 import { PAGE_ID_BYTES, readPageId } from "./pages/tree-root.ts";
-import { BOOKS, isCalendarPage, PAGE_TYPE_BYTE, BURIED_BYTES, type Pages } from "./pages/pages.ts";
+import { BOOKS, isReservedPage, PAGE_TYPE_BYTE, BURIED_BYTES, type Pages } from "./pages/pages.ts";
 import { SnapshotReader, type SnapshotRecord } from "./snapshot-reader.ts";
 import {
   isKnownType,
@@ -194,7 +194,7 @@ function addPage(
   if (keyEnd - keyStart !== PAGE_ID_BYTES)
     throw new KeyspaceError("RESTORE_MALFORMED", "a page has no number");
   const id = readPageId(buffer, keyStart);
-  const mayMove = id !== BOOKS && !isCalendarPage(id);
+  const mayMove = id !== BOOKS && !isReservedPage(id);
   if (record.isCold) {
     const stub = mayMove ? stubOf(record, segments) : null;
     // An invalid page is omitted, so that the validation of the trees names its key.
@@ -291,11 +291,14 @@ export function settleRestoredPages(
   const isConsistent = (): boolean =>
     treeProblem(() => checkPages(keys, pages, collections)) === null;
   if (isConsistent() || (collections.streams.repairStale() && isConsistent())) return;
-  const hashes = collections.hashes.paged;
-  const { listsAll } = hashes;
-  hashes.listsAll = false;
+  const { deadlines, blessed } = collections;
+  const { listsAll } = deadlines.calendar;
+  deadlines.requireListings(false);
   const { index, entries } = keys.store;
-  const owned = new Set<number>();
+  // The marks of BLESS cannot be derived, so corrupt ones fail the restore.
+  pages.checked = [];
+  blessed.trees.checkPages();
+  const owned = new Set(pages.checked);
   const invalid: (readonly [EntryRef, string])[] = [];
   index.forEach((ref) => {
     const typeByte = entries.typeByte(ref);
@@ -308,28 +311,31 @@ export function settleRestoredPages(
     else invalid.push([ref, problem]);
   });
   pages.checked = null;
-  for (const [ref, problem] of invalid) {
-    onInvalid(ref, problem);
+  for (const [ref, problem] of invalid) onInvalid(ref, problem);
+  pages.keepOnly(owned);
+  blessed.restored();
+  for (const [ref] of invalid) {
     // As a string, the entry is removed without a walk through its broken trees.
     entries.setTypeByte(ref, STRING_TYPE_BYTE);
     keys.removeEntry(ref);
   }
-  pages.keepOnly(owned);
-  hashes.listsAll = true;
-  hashes.listsAll = listsAll;
+  deadlines.requireListings(true);
+  deadlines.requireListings(listsAll);
 }
 
 /** Throws TREE_BROKEN unless the pages are consistent. */
 export function checkPages(keys: LiveEntries, pages: Pages, collections: Collections): void {
   if (pages.count === 0) return;
   const { index, entries } = keys.store;
+  const { deadlines, blessed } = collections;
   // Nothing is looked up in a tree before that tree has been verified.
-  let owned = checkMetadata(pages) + collections.hashes.paged.calendar.checkPages();
+  let owned = checkMetadata(pages) + deadlines.calendar.trees.checkPages();
+  owned += blessed.trees.checkPages();
   index.forEach((ref) => {
     const typeByte = entries.typeByte(ref);
     if ((typeByte & HAS_PAGES) !== 0) owned += pagedValueOf(collections, typeByte).check(ref);
   });
-  collections.hashes.paged.checkListings();
+  deadlines.checkListings();
   if (owned !== pages.count) {
     throw new KeyspaceError("TREE_BROKEN", "there are pages that belong to no collection");
   }
@@ -349,8 +355,7 @@ export function checkMetadata(pages: Pages): number {
   const buffer = entries.valueBuffer(books);
   let newest = 0;
   pages.live.store.index.forEach((ref) => {
-    // The numbers reserved for the calendar, the index of hash field expiries, do not count.
-    if (!isCalendarPage(pages.idOf(ref))) newest = Math.max(newest, pages.idOf(ref));
+    if (!isReservedPage(pages.idOf(ref))) newest = Math.max(newest, pages.idOf(ref));
   });
   demand(readPageId(buffer, start) > newest, "give a number twice");
   let count = 1;

@@ -86,7 +86,7 @@ it("swapping databases also moves the expiry times of their hash fields, and doe
   }
   const due = (): number[] => {
     const found = databases.map(() => 0);
-    hashes.visitDue(1e6, 1e6, (ref) => {
+    keyspace.deadlines.visitDue(1e6, 1e6, (ref) => {
       found[keyspace.databaseOf(ref)] += 1;
     });
     return found;
@@ -168,17 +168,17 @@ it("a restored keyspace frees lazily flushed keys in the same small steps as the
 it("the keyspace tracks whether any hash field has an expiry, through restores, database swaps and flushes", () => {
   const keyspace = lazilyFlushed(10, 1);
   const { hashes } = keyspace;
-  expect(hashes.haveDeadlines).toBe(false);
+  expect(keyspace.deadlines.isEmpty).toBe(true);
   keyspace.database = 3;
   hashes.edit(textRange("hash"), 0, 0);
   hashes.put(textRange("field"), textRange("value"));
-  expect(hashes.haveDeadlines).toBe(false);
+  expect(keyspace.deadlines.isEmpty).toBe(true);
   hashes.setDeadline(textRange("field"), 5000);
-  expect(hashes.haveDeadlines).toBe(true);
-  expect(restored(snapshotOf(keyspace)).hashes.haveDeadlines).toBe(true);
+  expect(keyspace.deadlines.isEmpty).toBe(false);
+  expect(restored(snapshotOf(keyspace)).deadlines.isEmpty).toBe(false);
   keyspace.exchangeDatabases(3, 4);
-  expect(hashes.haveDeadlines).toBe(true);
+  expect(keyspace.deadlines.isEmpty).toBe(false);
   keyspace.database = 4;
   keyspace.clearDatabase();
-  expect(hashes.haveDeadlines).toBe(false);
+  expect(keyspace.deadlines.isEmpty).toBe(true);
 });

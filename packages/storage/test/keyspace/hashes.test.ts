@@ -82,15 +82,15 @@ class Pair {
 
   /** Removes expired fields. In a cluster, the leader triggers this removal through the Raft log. */
   sweep(): void {
-    const { hashes } = this.keyspace;
+    const { keyspace } = this;
     const due: number[] = [];
-    hashes.visitDue(this.nowMs, Infinity, (ref) => due.push(ref));
+    keyspace.deadlines.visitDue(this.nowMs, Infinity, (ref) => due.push(ref));
     // A sweep invalidates references to keys, so all key names are read before the first sweep.
     const keys = due.map((ref) => keyOf(this.keyspace, ref));
     for (const key of keys) {
-      hashes.sweep(findText(this.keyspace, key, this.nowMs), this.nowMs);
+      keyspace.deadlines.sweep(findText(this.keyspace, key, this.nowMs), this.nowMs);
     }
-    expect(hashes.visitDue(this.nowMs, Infinity, () => undefined)).toBe(0);
+    expect(keyspace.deadlines.visitDue(this.nowMs, Infinity, () => undefined)).toBe(0);
   }
 
   copy(from: string, to: string, isMove: boolean): void {

@@ -45,7 +45,7 @@ function pageIdOffsets(snapshot: Buffer): number[] {
 
 function deadlinesOf(keyspace: Keyspace): Record<string, number> {
   const fields: Record<string, number> = {};
-  keyspace.hashes.visitDue(NOW_MS + 1000, Infinity, (ref, count) => {
+  keyspace.deadlines.visitDue(NOW_MS + 1000, Infinity, (ref, count) => {
     const start = keyspace.keyStart(ref);
     fields[keyspace.keyBuffer(ref).toString("latin1", start, start + keyspace.keyLength(ref))] =
       count;

@@ -46,7 +46,7 @@ class Pair {
     const model = this.model.get(key);
     if (model === undefined) return;
     const position = rank % model.size;
-    const reader = this.keyspace.sets.open(findText(this.keyspace, key, NOW_MS));
+    const reader = this.keyspace.sets.open(findText(this.keyspace, key, NOW_MS), 0);
     reader.seek(position);
     const member = textOf(reader);
     model.delete(member);
@@ -92,10 +92,10 @@ class Pair {
   #expectSameSet(key: string, members: ReadonlySet<string>): void {
     const ref = findText(this.keyspace, key, NOW_MS);
     const { sets } = this.keyspace;
-    const walked = read(sets.open(ref));
+    const walked = read(sets.open(ref, 0));
     expect(new Set(walked)).toEqual(members);
     expect(walked).toHaveLength(members.size);
-    const reader = sets.open(ref);
+    const reader = sets.open(ref, 0);
     expect(reader.length).toBe(members.size);
     const isIntegers = sets.encodingName(ref) === "intset";
     if (isIntegers) {
@@ -109,7 +109,7 @@ class Pair {
     const scanned: string[] = [];
     let cursor = 0;
     do {
-      const scan = sets.open(ref);
+      const scan = sets.open(ref, 0);
       cursor = scan.scan(cursor, 4, () => scanned.push(textOf(scan)));
     } while (cursor !== 0);
     expect(scanned).toEqual(walked);
@@ -121,8 +121,8 @@ class Pair {
 
   #expectSameCommon(left: string, right: string): void {
     const { sets } = this.keyspace;
-    const walked = sets.open(findText(this.keyspace, left, NOW_MS), 0);
-    const probed = sets.open(findText(this.keyspace, right, NOW_MS), 1);
+    const walked = sets.open(findText(this.keyspace, left, NOW_MS), 0, 0);
+    const probed = sets.open(findText(this.keyspace, right, NOW_MS), 0, 1);
     const common: string[] = [];
     while (walked.next()) if (probed.hasThatOf(walked)) common.push(textOf(walked));
     const [ours, theirs] = [this.model.get(left)!, this.model.get(right)!];
@@ -137,8 +137,8 @@ class Pair {
  * method.
  */
 function readShared(keyspace: Keyspace, left: string, right: string): string[] | null {
-  const one = keyspace.sets.open(findText(keyspace, left, NOW_MS), 0);
-  const other = keyspace.sets.open(findText(keyspace, right, NOW_MS), 1);
+  const one = keyspace.sets.open(findText(keyspace, left, NOW_MS), 0, 0);
+  const other = keyspace.sets.open(findText(keyspace, right, NOW_MS), 0, 1);
   if (!one.share(other)) return null;
   const shared: string[] = [];
   while (one.nextShared()) shared.push(textOf(one));

@@ -64,6 +64,7 @@ export interface PastValue {
   readonly value: Buffer | null;
   readonly encoded: Buffer | null;
   readonly expireAtMs: number | null;
+  readonly isBlessed: boolean;
 }
 
 /** Who has sent a request. `record` is null for the removals of the leader. */
@@ -136,11 +137,12 @@ export class RecordedState implements KeyChangeListener {
   }
 
   /** Whether the key is a hash whose fields have all expired. */
-  hasNoFieldLeft(database: number, name: Buffer, nowMs: number): boolean {
+  hasNoElementLeft(database: number, name: Buffer, nowMs: number): boolean {
     const { keyspace } = this.machine;
     return withDatabase(keyspace, database, () => {
       const ref = keyspace.find(name, 0, name.length, nowMs);
-      if (ref === 0 || keyspace.type(ref) !== ValueType.Hash) return false;
+      if (ref === 0 || !keyspace.deadlines.areIn(ref)) return false;
+      if (keyspace.type(ref) === ValueType.Set) return keyspace.sets.open(ref, nowMs).length === 0;
       keyspace.hashes.open(ref, nowMs);
       return keyspace.hashes.length === 0;
     });
@@ -153,13 +155,17 @@ export class RecordedState implements KeyChangeListener {
       const ref = keyspace.find(name, 0, name.length, nowMs);
       if (ref === 0) return null;
       const { name: type, rdb } = VALUE_TYPES[keyspace.type(ref)];
-      const facts = { type, expireAtMs: keyspace.expireAtMs(ref) || null };
+      const facts = {
+        type,
+        expireAtMs: keyspace.expireAtMs(ref) || null,
+        isBlessed: keyspace.blessed.has(ref),
+      };
       if (keyspace.type(ref) === ValueType.String) {
         const start = keyspace.valueStart(ref);
         const value = keyspace.valueBuffer(ref).subarray(start, start + keyspace.valueLength(ref));
         return { ...facts, value: Buffer.from(value), encoded: null };
       }
-      if (this.hasNoFieldLeft(database, name, nowMs)) return null;
+      if (this.hasNoElementLeft(database, name, nowMs)) return null;
       const output = new ValueOutput();
       if (rdb === null) dumpSketch(keyspace, ref, output);
       else

@@ -1,22 +1,28 @@
 /** Decides and reports what an RDB file lacks because its target cannot load it. */
 import {
   DATABASES,
+  ENCODING_EXPIRING,
   KeyspaceSnapshotReader,
   TYPE_MASK,
   ValueType,
   type SnapshotRecord,
 } from "@ferrite/storage";
-import type { StreamPart, ValueTypeSpec } from "../../engine/commands/value-type-spec.ts";
+import type { ValuePart, ValueTypeSpec } from "../../engine/commands/value-type-spec.ts";
 import { VALUE_TYPES } from "../../engine/commands/value-types.ts";
-import { canRead, libraryReaders, type RdbTarget } from "../../engine/rdb/file-writer.ts";
+import {
+  canRead,
+  libraryReaders,
+  REDIS_8_12,
+  type RdbTarget,
+} from "../../engine/rdb/file-writer.ts";
 import { ShardState } from "../../engine/shards/shard-state.ts";
 import type { StateHeader } from "../../engine/state-machine/snapshot-format.ts";
 import { counted } from "./lost-values.ts";
 import { readRecords } from "./state-head.ts";
 
 export interface Omission {
-  /** With a `StreamPart`, the file has the rest of the stream. */
-  readonly kind: "key" | StreamPart | "library" | "searchIndex";
+  /** With a `ValuePart` or a "blessing", the file has the rest of the key. */
+  readonly kind: "key" | ValuePart | "blessing" | "library" | "searchIndex";
   /** Absent for a library or a search index. `type` is the reply of TYPE. */
   readonly key?:
     | { readonly database: number; readonly name: Buffer; readonly type: string }
@@ -29,6 +35,8 @@ const TEXTS: Readonly<Record<OtherKind, (count: number) => string>> = {
   idempotentIds: (count) => `the idempotent IDs of ${counted(count, "stream", "streams")}`,
   releasedEntries: (count) =>
     `the XNACK state of ${counted(count, "stream", "streams")} (released entries are pending for the consumer "")`,
+  memberExpiry: (count) => `the expiry of the members of ${counted(count, "set", "sets")}`,
+  blessing: (count) => `the protection of ${counted(count, "key", "keys")} from eviction (BLESS)`,
   library: (count) => counted(count, "function library", "function libraries"),
   searchIndex: (count) =>
     count === 1
@@ -77,18 +85,25 @@ export async function findOmissions(
 ): Promise<void> {
   const slots = new ShardState();
   const lacking = new Set(Object.values(VALUE_TYPES).filter((type) => !hasForm(type, target)));
+  const isOlder = !canRead(target, REDIS_8_12);
   const onRecord = (record: SnapshotRecord): true => {
     const { isPage, typeByte, database, buffer, keyStart, keyEnd } = record;
     const type = VALUE_TYPES[(typeByte & TYPE_MASK) as ValueType];
-    if (isPage || !lacking.has(type) || database >= DATABASES) return true;
+    const losesExpiry = isOlder && typeByte === ((ENCODING_EXPIRING << 4) | ValueType.Set);
+    if (isPage || !(lacking.has(type) || losesExpiry) || database >= DATABASES) return true;
     if (slots.hides(buffer, keyStart, keyEnd)) return true;
     const name = Buffer.from(buffer.subarray(keyStart, keyEnd));
-    onOmitted({ kind: "key", key: { database, name, type: type.name } });
+    onOmitted({
+      kind: losesExpiry ? "memberExpiry" : "key",
+      key: { database, name, type: type.name },
+    });
     return true;
   };
   await readRecords(snapshot, new KeyspaceSnapshotReader({ onRecord }), (header) => {
     slots.restore(header.shard ?? null);
     librariesOf(header, target, onOmitted);
+    for (let left = isOlder ? (header.blessedKeys ?? 0) : 0; left > 0; left--)
+      onOmitted({ kind: "blessing" });
   });
 }
 

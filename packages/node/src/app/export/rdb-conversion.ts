@@ -11,6 +11,7 @@ import {
   canRead,
   OLDEST_SERVERS,
   RdbFileWriter,
+  REDIS_8_12,
   VALKEY_9,
   type RdbTarget,
 } from "../../engine/rdb/file-writer.ts";
@@ -19,7 +20,13 @@ import type { StateHeader } from "../../engine/state-machine/snapshot-format.ts"
 import { BackupError } from "./errors.ts";
 import { keyAt, type LostKey } from "./lost-values.ts";
 import { hasForm, librariesOf, type Omission } from "./omissions.ts";
-import { readStateKeys, type KeyReading, type KeyVisitor, type StateSource } from "./state-keys.ts";
+import {
+  readStateKeys,
+  splitHeader,
+  type KeyReading,
+  type KeyVisitor,
+  type StateSource,
+} from "./state-keys.ts";
 
 const LIBRARY_READERS = { ...OLDEST_SERVERS, redis: 700 };
 /** A piece is sent early if it has this many notes. */
@@ -34,6 +41,8 @@ export interface ConversionOptions extends KeyReading {
   /** Whether the file gets filler fields while no key is ready, because a replica gives up on a silent source. */
   readonly keepsAlive: boolean;
   readonly freeMemoryBytes: number;
+  /** See `ReplicaHandshake.parts`. Default: all. */
+  readonly parts?: readonly string[];
 }
 
 /** What the file holds so far. */
@@ -67,7 +76,11 @@ export function convertSnapshots(
   send: (piece: RdbPiece) => void,
 ): void {
   const conversion = new Conversion(options, send);
-  for (const source of sources) readStateKeys(source, conversion, options);
+  for (const source of sources) {
+    if (options.parts?.includes("keys") === false)
+      conversion.onHeader(splitHeader(source.snapshot).header);
+    else readStateKeys(source, conversion, options);
+  }
   conversion.end();
 }
 
@@ -97,16 +110,21 @@ class Conversion implements KeyVisitor {
     this.#timeMs = header.timeMs;
     if (this.#libraries !== null) return;
     this.#users = header.users;
-    this.#libraries = librariesOf(header, this.#options.target, (omission) => this.#omit(omission));
+    const { target, parts = ["keys", "functions"] } = this.#options;
+    this.#libraries = [];
+    if (!parts.includes("functions")) return;
+    this.#libraries = librariesOf(header, target, (omission) => {
+      if (omission.kind === "library" || parts.includes("keys")) this.#omit(omission);
+    });
   }
 
-  readonly onString: KeyVisitor["onString"] = (record) => {
+  readonly onString: KeyVisitor["onString"] = (record, isBlessed) => {
     this.#count("keys", 0);
-    this.#writer.string(record);
+    this.#writer.string(record, isBlessed && this.#takesMark());
     this.#sendIfFull();
   };
 
-  onKey(keyspace: Keyspace, ref: EntryRef): void {
+  onKey(keyspace: Keyspace, ref: EntryRef, isBlessed: boolean): void {
     const { target } = this.#options;
     const type = VALUE_TYPES[keyspace.type(ref)];
     const key = { ...keyAt(keyspace, ref), type: type.name };
@@ -119,7 +137,8 @@ class Conversion implements KeyVisitor {
         const readers = type.rdb?.forms[bytes[0]] ?? { [target.server]: target.version };
         if (canRead(target, readers)) {
           const expireAtMs = keyspace.expireAtMs(ref) || null;
-          this.#writer.key({ ...key, expireAtMs, value: null, encoded: bytes });
+          const marked = { ...key, expireAtMs, isBlessed: isBlessed && this.#takesMark() };
+          this.#writer.key({ ...marked, value: null, encoded: bytes });
           this.#count("keys", readers[target.server]!);
           this.#totals.hasJson ||= type.name === "ReJSON-RL";
           this.#isInValue = true;
@@ -179,6 +198,13 @@ class Conversion implements KeyVisitor {
       this.onWork();
     }
     this.#totals.progress = null;
+  }
+
+  #takesMark(): boolean {
+    const takes = canRead(this.#options.target, REDIS_8_12);
+    if (takes) this.#totals.since = Math.max(this.#totals.since, REDIS_8_12.redis!);
+    else this.#omissions.push({ kind: "blessing" });
+    return takes;
   }
 
   #count(what: "keys" | "libraries", since: number): void {

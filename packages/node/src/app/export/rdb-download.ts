@@ -49,7 +49,7 @@ export class IncompleteCopy extends SyncRefused {
   constructor(lacking: string, { wantsStream }: ReplicaHandshake) {
     super(
       wantsStream
-        ? `the replica would lack ${lacking}; set repl-allow-incomplete to accept that, or repl-json if it lacks only JSON and has the module`
+        ? `the replica would lack ${lacking}; set repl-allow-incomplete to accept that, repl-json if it has the JSON module, or repl-redis-version if it is newer than that`
         : `ERR the RDB file would lack ${lacking}; \`ferrite export\` writes everything else, and \`ferrite backup\` everything`,
     );
   }
@@ -96,7 +96,8 @@ async function send(ports: RdbDownloadPorts, download: RdbDownload, name: string
   const mayOmit = handshake.wantsStream && feed?.allowsOmissions === true;
   const omissions = new OmissionCounts();
   // Once the file has begun, the client can no longer be told why it ends.
-  if (!mayOmit && !handshake.isFerrite) await findOmissions(snapshot(), target, omissions.add);
+  if (!mayOmit && !handshake.isFerrite && handshake.parts.includes("keys"))
+    await findOmissions(snapshot(), target, omissions.add);
   if (omissions.text !== "") throw new IncompleteCopy(omissions.text, handshake);
   const refuse = (omission: Omission): never => {
     omissions.add(omission);
@@ -113,6 +114,7 @@ async function send(ports: RdbDownloadPorts, download: RdbDownload, name: string
     facts,
     temporary,
     keepsAlive: true,
+    parts: handshake.parts,
     freeMemoryBytes: ports.freeMemoryBytes(),
   };
   const file = (onOmitted: RdbDownload["onOmitted"]): AsyncGenerator<Buffer> => {
@@ -151,11 +153,13 @@ async function send(ports: RdbDownloadPorts, download: RdbDownload, name: string
   if (handshake.readsMark) client.push(Buffer.from(mark));
 }
 
-export function targetOf({ isFerrite, valkeyVersion }: ReplicaHandshake): RdbTarget {
+/** A server that cannot read a downloaded file refuses it, but a replica skips the commands that it does not know. */
+export function targetOf(handshake: ReplicaHandshake): RdbTarget {
+  const { isFerrite, wantsStream, valkeyVersion, redisVersion } = handshake;
   if (isFerrite) return FERRITE_IMPORT;
-  if (valkeyVersion === null) return ANY_REDIS;
-  const [major, minor] = valkeyVersion.split(".").map(Number);
-  return { server: "valkey", version: major * 100 + minor };
+  if (valkeyVersion === null && !wantsStream) return ANY_REDIS;
+  const [major, minor] = (valkeyVersion ?? redisVersion).split(".").map(Number);
+  return { server: valkeyVersion === null ? "redis" : "valkey", version: major * 100 + minor };
 }
 
 /** Waits until the client has room for another piece. Returns false if `isWanted` does. @throws if the client stops reading */

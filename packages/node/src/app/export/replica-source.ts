@@ -118,7 +118,7 @@ export class ReplicaSource implements ReplicaSourceView, FeedListener {
   /** For each kind of write that not every server can store, the offset after the latest one in the backlog. */
   readonly #restrictions = new Map<string, { readers: FormReaders; offset: number }>();
   /** The latest refusal of a full copy in this stream, and the kind of server that got it. */
-  #refusal: { error: IncompleteCopy; server: string | null; untilMs: number } | null = null;
+  #refusal: { error: IncompleteCopy; server: string; untilMs: number } | null = null;
   readonly #counts = { fullSyncs: 0, partialSyncs: 0, skipped: 0 };
   /** Each of these checks whether a WAIT can end. */
   readonly #waits = new Set<() => void>();
@@ -323,7 +323,10 @@ export class ReplicaSource implements ReplicaSourceView, FeedListener {
     const { request } = link;
     const { client, handshake, position } = request;
     const refusal = handshake.wantsStream && !handshake.isFerrite ? this.#refusal : null;
-    if (refusal?.server === handshake.valkeyVersion && performance.now() < refusal.untilMs)
+    if (
+      refusal?.server === JSON.stringify(targetOf(handshake)) &&
+      performance.now() < refusal.untilMs
+    )
       throw refusal.error;
     if (handshake.wantsStream) link.next = this.#backlog.end;
     const omissions = new OmissionCounts();
@@ -381,7 +384,7 @@ export class ReplicaSource implements ReplicaSourceView, FeedListener {
     const isNewRefusal = error instanceof IncompleteCopy && error !== this.#refusal?.error;
     if (isNewRefusal && handshake.wantsStream && state !== "online") {
       const untilMs = performance.now() + REFUSAL_KEPT_MS;
-      this.#refusal = { error, server: handshake.valkeyVersion, untilMs };
+      this.#refusal = { error, server: JSON.stringify(targetOf(handshake)), untilMs };
       const fields = { client: client.address, reason: error.message };
       this.#ports.logger.warn(
         fields,

@@ -23,6 +23,9 @@ import {
 import { BackupError } from "./errors.ts";
 import { dropLost, keyAt, type OnLost } from "./lost-values.ts";
 import { Spool, spoolingOf } from "./spool.ts";
+import { nameIn } from "../../engine/commands/arguments/database.ts";
+import { NameSet } from "../../engine/commands/registry/name-map.ts";
+import { byteString } from "../../engine/resp/byte-strings.ts";
 
 /** Scanning many keys at once spares the arithmetic on the cursor. */
 const SCANNED_KEYS = 256;
@@ -40,9 +43,9 @@ export interface KeyVisitor {
   /** Called before the first key. */
   onHeader(header: StateHeader): void;
   /** Receives the resident strings. A record is valid only during the call. */
-  onString(record: Readonly<SnapshotRecord>): void;
+  onString(record: Readonly<SnapshotRecord>, isBlessed: boolean): void;
   /** Receives all other keys. The entry is valid only during the call. */
-  onKey(keyspace: Keyspace, ref: EntryRef): void;
+  onKey(keyspace: Keyspace, ref: EntryRef, isBlessed: boolean): void;
   /** A key that has lost only some pages is visited afterwards, without them. */
   readonly onLost: OnLost;
   /** Called after every few megabytes that were read, and at the same points in every run. */
@@ -68,8 +71,18 @@ export function readStateKeys(
   visitor.onHeader(header);
   using spool = new Spool(temporary);
   spool.onWork = () => visitor.onWork();
-  const keyspace = new Keyspace({ hashSeed: header.hashSeed ?? 0, coldValues: spool });
-  keyspace.cold.segments.restore(header.cold ?? null);
+  const keyspace = emptyKeyspace(header, spool);
+  const isReadTwice = header.blessedKeys !== undefined;
+  const snapshot = withSegments(pieces, segmentsOf(header.cold), source, spool, isReadTwice);
+  // The marks are among the pages, which follow the keys.
+  const blessed = isReadTwice ? blessedNames(snapshot(), header, spool, residentBytesMax) : null;
+  const isBlessed = (database: number, buffer: Uint8Array, start: number, end: number): boolean =>
+    blessed?.has(nameIn(database, byteString(buffer, start, end))) === true;
+  const visit = (ref: EntryRef): void => {
+    const start = keyspace.keyStart(ref);
+    const key = [keyspace.keyBuffer(ref), start, start + keyspace.keyLength(ref)] as const;
+    visitor.onKey(keyspace, ref, isBlessed(keyspace.databaseOf(ref), ...key));
+  };
   const slots = new ShardState();
   slots.restore(header.shard ?? null);
   const glob = match && new Glob(match, { countsLooks: false });
@@ -87,18 +100,20 @@ export function readStateKeys(
   const records = keyspace.restore({
     ...spoolingOf(keyspace, residentBytesMax),
     takeString(record) {
-      if (isWanted(record.buffer, record.keyStart, record.keyEnd)) visitor.onString(record);
+      const { database, buffer, keyStart, keyEnd } = record;
+      if (isWanted(buffer, keyStart, keyEnd))
+        visitor.onString(record, isBlessed(database, buffer, keyStart, keyEnd));
     },
     takeKey(ref) {
       if (!isVisible(ref)) return true;
       const place = keyspace.cold.placeOf(ref);
       if (place !== null && spool.isLost(place)) visitor.onLost(keyAt(keyspace, ref));
-      else visitor.onKey(keyspace, ref);
+      else visit(ref);
       return true;
     },
     onInvalid: ({ database, name }) => visitor.onLost({ database, name }),
   });
-  for (const piece of withSegments(pieces, segmentsOf(header.cold), source, spool)) {
+  for (const piece of snapshot()) {
     records.write(piece);
     spool.countWork(piece.length);
   }
@@ -108,47 +123,81 @@ export function readStateKeys(
     const refs: EntryRef[] = [];
     cursor = keyspace.scanAll(cursor, SCANNED_KEYS, 0, (ref) => refs.push(ref));
     for (const ref of refs.filter(isVisible)) {
-      if (!spool.hasImperfect || dropLost(keyspace, ref, spool.isLost, visitor.onLost))
-        visitor.onKey(keyspace, ref);
+      if (!spool.hasImperfect || dropLost(keyspace, ref, spool.isLost, visitor.onLost)) visit(ref);
     }
   } while (cursor !== 0n);
 }
 
-/** Makes the segments readable before it yields the first piece. Unless they are a node's files, they follow the snapshot, which must wait. */
-function* withSegments(
+function emptyKeyspace(header: StateHeader, spool: Spool): Keyspace {
+  const keyspace = new Keyspace({ hashSeed: header.hashSeed ?? 0, coldValues: spool });
+  keyspace.cold.segments.restore(header.cold ?? null);
+  return keyspace;
+}
+
+function blessedNames(
+  pieces: Iterable<Buffer>,
+  header: StateHeader,
+  spool: Spool,
+  residentBytesMax: number | undefined,
+): NameSet {
+  const keyspace = emptyKeyspace(header, spool);
+  const ignored = { takeString: () => undefined, takeKey: () => true, onInvalid: () => undefined };
+  const records = keyspace.restore({ ...spoolingOf(keyspace, residentBytesMax), ...ignored });
+  for (const piece of pieces) {
+    records.write(piece);
+    spool.countWork(piece.length);
+  }
+  records.end();
+  const names = new NameSet();
+  for (let database = 0; database < DATABASES; database++)
+    keyspace.blessed.scanNames(database, 0, Infinity, (...name) =>
+      names.add(nameIn(database, byteString(...name))),
+    );
+  return names;
+}
+
+/**
+ * Makes the segments readable, and returns a function that yields the pieces. Unless the segments are a node's files, they follow the snapshot,
+ * which must wait in the temporary file. With `isReadTwice`, it always does.
+ */
+function withSegments(
   pieces: Iterable<Buffer>,
   segments: readonly ColdSegment[],
   source: StateSource,
   spool: Spool,
-): Generator<Buffer> {
-  if (segments.length === 0) return yield* pieces;
+  isReadTwice: boolean,
+): () => Iterable<Buffer> {
   let endBytes = 0;
   const starts = new Map(
     segments.map(({ id, sizeBytes }) => [id, (endBytes += sizeBytes) - sizeBytes]),
   );
   const fetch = (segment: ColdSegment): Buffer =>
     source.readSegment(segment, starts.get(segment.id)!);
-  if (source.nodeFiles !== null) {
+  const fetched = source.nodeFiles === null ? segments : [];
+  if (source.nodeFiles !== null && segments.length > 0) {
     const options = { ...source.nodeFiles, keepsUnfinished: true, openFilesMax: OPEN_FILES_MAX };
     spool.node = { files: ColdFiles.open(new NodeFileSystem(), options), fetch };
-    return yield* pieces;
   }
+  if (fetched.length === 0 && !isReadTwice) return () => pieces;
   const parts = Array.from(pieces, (piece) => {
     spool.append(piece);
     return { lengthBytes: piece.length, checksum: crc32(piece) };
   });
-  for (const segment of segments) spool.sealed(segment, fetch(segment));
-  let startBytes = 0;
-  for (const { lengthBytes, checksum } of parts.filter((part) => part.lengthBytes > 0)) {
-    const piece = spool.readAt(startBytes, lengthBytes);
-    if (crc32(piece) !== checksum) throw new BackupError("DAMAGED", "a temporary file is corrupt");
-    startBytes += lengthBytes;
-    yield piece;
-  }
+  for (const segment of fetched) spool.sealed(segment, fetch(segment));
+  return function* () {
+    let startBytes = 0;
+    for (const { lengthBytes, checksum } of parts.filter((part) => part.lengthBytes > 0)) {
+      const piece = spool.readAt(startBytes, lengthBytes);
+      if (crc32(piece) !== checksum)
+        throw new BackupError("DAMAGED", "a temporary file is corrupt");
+      startBytes += lengthBytes;
+      yield piece;
+    }
+  };
 }
 
 /** Returns the state's header and the bytes of its keyspace. */
-function splitHeader(snapshot: Iterator<Buffer>): {
+export function splitHeader(snapshot: Iterator<Buffer>): {
   header: StateHeader;
   pieces: Iterable<Buffer>;
 } {

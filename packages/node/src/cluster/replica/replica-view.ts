@@ -22,10 +22,13 @@ export interface ReplicaHandshake {
   /** It accepts a file that ends with a mark. Otherwise the file's length must come first. */
   readsMark: boolean;
   wantsStream: boolean;
+  /** What the file may hold, of "keys" and "functions". */
+  parts: readonly string[];
   /** It is `ferrite import`, which can store every type. */
   isFerrite: boolean;
-  /** Only Valkey sends its version. */
+  /** Only Valkey sends its version. That of a Redis replica is the setting `repl-redis-version`. */
   valkeyVersion: string | null;
+  redisVersion: string;
   host: string | null;
   port: number;
 }
@@ -136,6 +139,8 @@ export interface ReplicaView {
     ReplicatedSettings,
     "current" | "quotas" | "defaultConsistency" | "propose"
   >;
+  /** The keys on which a read of this node, or a write of any node, is blocked. */
+  awaitedKeyCount(): number;
   /** For INFO persistence. */
   snapshotInProgress(): boolean;
   readonly saves: Pick<Saves, "isSaving" | "save" | "facts">;

@@ -3,7 +3,7 @@ import { createCipheriv, randomBytes } from "node:crypto";
 import type { Chunk, ColdPlace, EntryRef, ExportOptions, ValueExport } from "@ferrite/storage";
 import { NameMap, NameSet } from "../../engine/commands/registry/name-map.ts";
 import { slotOf } from "../../engine/shards/slots.ts";
-import { CHUNK, movedKey, recordOf } from "../../engine/state-machine/shards/moved-keys.ts";
+import { CHUNK, movedKey, valueRecord } from "../../engine/state-machine/shards/moved-keys.ts";
 import type { StateMachine } from "../../engine/state-machine/state-machine.ts";
 import type { ColdKeys } from "../../engine/commands/views/cold-keys.ts";
 
@@ -153,7 +153,7 @@ export class PendingKeys {
       this.nextPages = [pages.placeOf(position.leafId) ?? [], further].flat();
     }
     if (chunk.steps.length > 0) {
-      batch.records.push(recordOf(key, CHUNK, keyspace.expireAtMs(ref), chunk.steps));
+      batch.records.push(valueRecord(keyspace, key, ref, CHUNK, chunk.steps));
       batch.costBytes += Math.max(batch.records.at(-1)!.length, chunk.costBytes);
     }
     if (!chunk.endsPass) return chunk;

@@ -2,7 +2,12 @@
  * The general value kinds, which parse and print the values of settings. Errors use the wording of Redis where it
  * has the kind, because CONFIG SET returns them to clients.
  */
-import { KeyEvent, printEventClasses, readEventClasses } from "../../engine/commands/key-event.ts";
+import {
+  EVENT_LETTERS,
+  HIDDEN_BY_ALL,
+  printEventClasses,
+  readEventClasses,
+} from "../../engine/commands/key-event.ts";
 
 /** Visible ASCII, with inner spaces allowed. */
 const TOKEN = /^[!-~](?:[ -~]*[!-~])?$/;
@@ -217,17 +222,17 @@ export const password: ValueKind<string> = {
 /** Redis' `notify-keyspace-events`: a letter for each class of events. */
 export const eventClasses: ValueKind<number> = {
   label: "letters",
-  range: "`Ag$lshzxeKEtmdn`",
+  range: `\`${EVENT_LETTERS}\``,
   parse(text) {
     const classes = readEventClasses(text);
     return classes === null
-      ? refuse("Invalid event class character. Use 'Ag$lshzxeKEtmdn'.")
+      ? refuse(`Invalid event class character. Use '${EVENT_LETTERS}'.`)
       : accept(classes);
   },
   print: printEventClasses,
-  // `printEventClasses` may omit the `n`, which the file must keep.
+  // `printEventClasses` may omit some letters, which the file must keep.
   fileLines: (value) => [
-    printEventClasses(value & ~KeyEvent.New) + ((value & KeyEvent.New) === 0 ? "" : "n"),
+    printEventClasses(value & ~HIDDEN_BY_ALL) + printEventClasses(value & HIDDEN_BY_ALL),
   ],
 };
 

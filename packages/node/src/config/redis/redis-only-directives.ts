@@ -51,7 +51,8 @@ const IGNORED_GROUPS: readonly (readonly [Instead, string])[] = [
   [null, "list-max-ziplist-entries list-max-ziplist-value activerehashing"],
   [null, "active-defrag-cycle-us key-memory-histograms hash-seed"],
   [null, "array-slice-size array-sparse-kmax array-sparse-kmin"],
-  [null, "stream-idmp-duration stream-idmp-maxsize"],
+  [null, "hash-min-template-entries hash-max-template-entries hash-rdb-load-min-template-entries"],
+  [null, "hash-rdb-load-max-template-entries hash-rdb-load-template-disassembly-threshold"],
   [null, "activedefrag active-defrag-ignore-bytes active-defrag-threshold-lower"],
   [null, "active-defrag-threshold-upper active-defrag-cycle-min active-defrag-cycle-max"],
   [null, "active-defrag-max-scan-fields jemalloc-bg-thread"],
@@ -82,7 +83,7 @@ const IGNORED_GROUPS: readonly (readonly [Instead, string])[] = [
   ["slowlog-max-len", "commandlog-slow-execution-max-len"],
   [null, "commandlog-request-larger-than commandlog-large-request-max-len"],
   [null, "commandlog-reply-larger-than commandlog-large-reply-max-len"],
-  [null, "slowlog-entry-max-argc slowlog-entry-max-string-len"],
+  [null, "backupdirname backup-sealed-ttl off-cpu-tracking"],
 ];
 
 /** Maps each directive to its equivalent setting. */

@@ -186,6 +186,15 @@ export const CLIENT_SETTINGS = settingGroup("clients", {
       "It changes no other reply, and scripts do not see it.",
     live: true,
   },
+  replicaRedisVersion: {
+    name: "repl-redis-version",
+    kind: versionNumber,
+    defaultText: "8.8.0",
+    about:
+      "The version of the Redis replicas of this node, which they do not announce. Expiring set members " +
+      "and `BLESS` need 8.12, and an older replica is refused while they exist.",
+    live: true,
+  },
   /** The bits of engine/commands/key-event.ts. */
   notifyKeyspaceEvents: {
     name: "notify-keyspace-events",

@@ -1,6 +1,14 @@
 /** The settings of health, metrics and logs. */
 import { listenAddress, ownPort } from "../kinds/network-kinds.ts";
-import { choice, integer, count, countOrOff, yesNo, percentiles } from "../kinds/value-kinds.ts";
+import {
+  bytes,
+  choice,
+  integer,
+  count,
+  countOrOff,
+  yesNo,
+  percentiles,
+} from "../kinds/value-kinds.ts";
 import { settingGroup } from "./setting.ts";
 
 const LOG_LEVEL_ALIASES = { verbose: "debug", notice: "info", warning: "warn" } as const;
@@ -69,6 +77,20 @@ export const OBSERVABILITY_SETTINGS = settingGroup("observability", {
     kind: count,
     defaultText: "128",
     about: "Maximum number of entries in SLOWLOG.",
+    live: true,
+  },
+  slowLogWordsMax: {
+    name: "slowlog-entry-max-argc",
+    kind: integer({ min: 2, max: 2 ** 31 - 1 }),
+    defaultText: "32",
+    about: "Maximum number of arguments in an entry of SLOWLOG.",
+    live: true,
+  },
+  slowLogWordBytesMax: {
+    name: "slowlog-entry-max-string-len",
+    kind: bytes({ min: 1, max: Number.MAX_SAFE_INTEGER }),
+    defaultText: "128",
+    about: "Maximum length of an argument in an entry of SLOWLOG.",
     live: true,
   },
   latencyThresholdMs: {

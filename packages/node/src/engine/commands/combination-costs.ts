@@ -11,7 +11,14 @@ const PROBE_NS = 250;
 export const MEMBER_BYTES = 72;
 
 /** The work per member for each kind of result. */
-const RESULT_NS = { count: 0, set: 300, storedSet: 700, sorted: 1200, storedSorted: 1700 } as const;
+const RESULT_NS = {
+  count: 0,
+  distinctCount: 300,
+  set: 300,
+  storedSet: 700,
+  sorted: 1200,
+  storedSorted: 1700,
+} as const;
 type Result = keyof typeof RESULT_NS;
 
 /** A stored result goes to the key of argument `destination`. */
@@ -24,7 +31,7 @@ export function addResult(
   if (result === "count") return;
   estimate.work(size.elements * RESULT_NS[result] + size.bytes * READ_NS);
   estimate.temporary(size.elements * MEMBER_BYTES + size.bytes * 2);
-  if (result === "set" || result === "sorted") return;
+  if (!result.startsWith("stored")) return;
   estimate.store(size.bytes);
   estimate.expect(destination, size);
 }

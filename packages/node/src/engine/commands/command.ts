@@ -322,6 +322,8 @@ export interface WriteContext extends KeyContext {
   readonly outlet: ScriptOutlet | null;
   /** The sequence number of the latest key change. It increases across all keys and is never reset. */
   readonly changeNumber: number;
+  /** Collects the hash fields of the next change, as byte strings. It is set only while a subscriber wants them. */
+  readonly changedElements?: string[] | null;
   /** Reports that the key at argument `index` was modified or deleted. `event` is the Redis event name, such as "lpush". */
   changed(index: number, kind: KeyEvent, event: string): void;
   /** Emits a keyspace event for the key at argument `index`, which WATCH and tracking do not count as a change. */

@@ -72,6 +72,14 @@ function addPop(estimate: Estimate, index: number, wanted: number, nsEach: numbe
   addReply(estimate, index, count);
 }
 
+/** The command moves as many elements from the key at argument 1 as its COUNT or EXACTLY says. */
+export function moveManyCost(nsEach: number): Cost {
+  return (estimate) => {
+    const counts = ["COUNT", "EXACTLY"].map((word) => largestOption(estimate.argv, word, 3));
+    addPop(estimate, 1, Math.max(1, ...counts), nsEach);
+  };
+}
+
 /** `key [count]` */
 export function popCost(nsEach: number): Cost {
   return (estimate) => {

@@ -8,7 +8,7 @@ import {
 } from "@ferrite/storage";
 import type { Argv } from "../resp/argv.ts";
 import type { KeyReference, WriteCommand } from "./command.ts";
-import { hasEvictable } from "./memory-refusals.ts";
+import { isVolatileOnly } from "./memory-refusals.ts";
 import { extractKeys } from "./registry/key-extraction.ts";
 import type { QuotaLimit } from "./quota-text.ts";
 import { OverBudget } from "./views/budget-view.ts";
@@ -108,8 +108,8 @@ export class MemoryQuotas {
   /** Whether the quota has keys that its policy may evict. */
   canEvict(quota: Quota): boolean {
     if (quota.policy === "noeviction") return false;
-    const volatileSize = this.#figure(quota, UsageFigure.VolatileKeys);
-    return hasEvictable(quota.policy, { size: this.keyCount(quota), volatileSize });
+    const { VolatileKeys, EvictableKeys } = UsageFigure;
+    return this.#figure(quota, isVolatileOnly(quota.policy) ? VolatileKeys : EvictableKeys) > 0;
   }
 
   /** Whether the quota refuses every write that begins to need memory. */

@@ -22,10 +22,10 @@ export function isFull({
 /** Whether there are keys that this policy may evict. */
 export function hasEvictable(
   policy: EvictionPolicy,
-  { size, volatileSize }: Pick<KeyspaceApi, "size" | "volatileSize">,
+  { size, volatileSize, blessed }: Pick<KeyspaceApi, "size" | "volatileSize" | "blessed">,
 ): boolean {
   if (policy === "noeviction") return false;
-  return isVolatileOnly(policy) ? volatileSize > 0 : size > 0;
+  return isVolatileOnly(policy) ? blessed.leaveVolatile(volatileSize) : size > blessed.count;
 }
 
 /** Whether the leader frees memory when it runs short, so that writes wait for that instead of getting OOM. */

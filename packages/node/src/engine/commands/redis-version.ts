@@ -1,2 +1,2 @@
 /** The Redis version whose replies this server gives. Scripts see it, so a change needs a feature level. */
-export const REDIS_VERSION = "8.8.0";
+export const REDIS_VERSION = "8.12.0";

@@ -300,6 +300,21 @@ export const SETTING_DECLARATIONS: {
       "Whether write commands, and scripts that may write, fail with READONLY. Keys still expire. " +
       "`ferrite import` sets it on the cluster that a cutover has replaced.",
   },
+  idempotencySeconds: {
+    name: "stream-idmp-duration",
+    level: LEVEL_0_5,
+    values: { kind: "integer", min: 1, max: 86_400 },
+    default: LIMITS.idempotencySeconds,
+    about:
+      "Seconds for which a new stream remembers an idempotent ID. `XCFGSET` changes one stream.",
+  },
+  idempotentIdsMax: {
+    name: "stream-idmp-maxsize",
+    level: LEVEL_0_5,
+    values: { kind: "integer", min: 1, max: 10_000 },
+    default: LIMITS.idempotentIdsMax,
+    about: "How many idempotent IDs of each producer a new stream remembers.",
+  },
   memoryQuotas: {
     name: "memory-quota",
     level: LEVEL_0_5,

@@ -48,17 +48,17 @@ export interface RdbSpec {
   readonly newExporter: (() => Exporter) | null;
 }
 
-/** The parts of a stream that an older server has no form for. */
-export type StreamPart = "idempotentIds" | "releasedEntries";
+/** The parts of a stream or a set that an older server has no form for. */
+export type ValuePart = "idempotentIds" | "releasedEntries" | "memberExpiry";
 
 export interface DumpOptions {
-  /** Hash fields that have expired by this time are omitted. */
+  /** Hash fields and set members that have expired by this time are omitted. */
   readonly nowMs: number;
   /** If the target reads no form that can hold the value, the value is written in one that it does not read. */
   readonly target: RdbTarget;
   /** A stream is written with the idempotent IDs that it remembers at this time. Null omits all. */
   readonly idempotentIdsAtMs: number | null;
-  readonly onOmitted?: (part: StreamPart) => void;
+  readonly onOmitted?: (part: ValuePart) => void;
 }
 
 /** Writes the type byte and the value. It yields the number of finished elements now and then; the keyspace must not change meanwhile. */

@@ -23,6 +23,11 @@ export const SORTED_SET_QUEUE = "zset";
 export const STREAM_QUEUE = "stream";
 const GROUP_QUEUE = "group:";
 
+/** Clients that need several elements at once have a queue for each number, so that they do not hold up the others. */
+export function listQueue(elements: number): string {
+  return elements === 1 ? LIST_QUEUE : `${LIST_QUEUE}:${elements}`;
+}
+
 /** Returns the queue of a consumer group, whose name is a byte string. */
 export function groupQueue(group: string): string {
   return GROUP_QUEUE + group;

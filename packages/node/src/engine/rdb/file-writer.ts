@@ -19,7 +19,7 @@ export interface RdbTarget {
 
 export const ANY_REDIS: RdbTarget = { server: "redis", version: Infinity };
 
-export const FERRITE_IMPORT: RdbTarget = { server: "redis", version: 808, isFerrite: true };
+export const FERRITE_IMPORT: RdbTarget = { server: "redis", version: 812, isFerrite: true };
 
 /** The oldest version of each server that reads a form. A server that is absent never does. */
 export type FormReaders = Readonly<Partial<Record<RdbTarget["server"], number>>>;
@@ -42,8 +42,13 @@ export function libraryReaders(code: string): FormReaders {
 /** Valkey 9 reads its own forms only from a file with its own header. */
 export const VALKEY_9: FormReaders = { valkey: 900 };
 
+/** Expiring set members and blessed keys. */
+export const REDIS_8_12: FormReaders = { redis: 812 };
+
 /** The opcodes of an RDB file (`RDB_OPCODE_...` in Redis). */
 export const Part = {
+  /** The next key is protected from eviction. */
+  Blessed: 241,
   SlotSizes: 244,
   Function: 245,
   EarlyFunction: 246,
@@ -73,6 +78,7 @@ export interface WrittenKey {
   readonly encoded?: Uint8Array | null;
   /** Unix ms. */
   readonly expireAtMs: number | null;
+  readonly isBlessed?: boolean;
 }
 
 /** A string key whose value follows its name in `buffer`. */
@@ -116,8 +122,8 @@ export class RdbFileWriter {
     this.#output.rawString(code);
   }
 
-  key({ database = 0, name, value, encoded = null, expireAtMs }: WrittenKey): void {
-    const output = this.#beginKey(database, expireAtMs, encoded?.[0] ?? STRING_TYPE);
+  key({ database = 0, name, value, encoded = null, expireAtMs, isBlessed }: WrittenKey): void {
+    const output = this.#beginKey(database, expireAtMs, encoded?.[0] ?? STRING_TYPE, isBlessed);
     output.rawString(name);
     if (encoded !== null) output.raw(encoded, 1);
     else if (value !== null) output.rawString(value);
@@ -128,8 +134,11 @@ export class RdbFileWriter {
     this.#output.raw(bytes);
   }
 
-  string({ database, expireAtMs, buffer, keyStart, keyEnd, valueEnd }: StringRecord): void {
-    const output = this.#beginKey(database, expireAtMs === 0 ? null : expireAtMs, STRING_TYPE);
+  string(
+    { database, expireAtMs, buffer, keyStart, keyEnd, valueEnd }: StringRecord,
+    isBlessed = false,
+  ): void {
+    const output = this.#beginKey(database, expireAtMs || null, STRING_TYPE, isBlessed);
     output.rawString(buffer, keyStart, keyEnd);
     output.rawString(buffer, keyEnd, valueEnd);
   }
@@ -148,7 +157,12 @@ export class RdbFileWriter {
     return Buffer.concat([this.take(), this.#checksum.digest()]);
   }
 
-  #beginKey(database: number, expireAtMs: number | null, type: number): ValueOutput {
+  #beginKey(
+    database: number,
+    expireAtMs: number | null,
+    type: number,
+    isBlessed = false,
+  ): ValueOutput {
     const output = this.#output;
     if (database !== this.#database) {
       this.#database = database;
@@ -159,6 +173,7 @@ export class RdbFileWriter {
       output.byte(Part.ExpiryMs);
       output.int64(expireAtMs);
     }
+    if (isBlessed) output.byte(Part.Blessed);
     output.byte(type);
     return output;
   }

@@ -4,7 +4,7 @@
  *   | type | value | format version u16 | CRC-64 of all preceding bytes |
  */
 import { Crc64 } from "./crc64.ts";
-import { TEMPLATE_HASH_PACKED, VALKEY_EXPIRING_HASH } from "./value-reader.ts";
+import { EXPIRING_PACKED_SET, TEMPLATE_HASH_PACKED, VALKEY_EXPIRING_HASH } from "./value-reader.ts";
 import { STREAM_8_6 } from "./stream-reader.ts";
 import { RdbValueError, ValueInput } from "./value-input.ts";
 import { ValueOutput } from "./value-output.ts";
@@ -61,6 +61,7 @@ const REDIS_7_4 = 12;
 const REDIS_8_6 = 13;
 const REDIS_8_8 = 14;
 const REDIS_8_10 = 15;
+const REDIS_8_12 = 17;
 /** Valkey numbers its versions from here. Its types from `VALKEY_EXPIRING_HASH` on are not those of Redis. */
 const VALKEY_9_0 = 80;
 const CHECKSUM_BYTES = 8;
@@ -76,6 +77,7 @@ function versionOf(type: number): number {
   if (type === VALKEY_EXPIRING_HASH) return VALKEY_9_0;
   if (type < STREAM_8_6) return REDIS_7_4;
   if (type === STREAM_8_6) return REDIS_8_6;
+  if (type >= EXPIRING_PACKED_SET) return REDIS_8_12;
   return type < TEMPLATE_HASH_PACKED ? REDIS_8_8 : REDIS_8_10;
 }
 

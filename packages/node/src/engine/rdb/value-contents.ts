@@ -19,7 +19,7 @@ export function contentsOf(encoded: Buffer): readonly string[] | null {
     list: () => lines.push("list"),
     element: (buffer, start, end) => add("", buffer.subarray(start, end)),
     set: () => unordered("set"),
-    member: (member) => add("", member),
+    member: (member, expireAtMs) => add(String(expireAtMs), member),
     sortedSet: () => unordered("zset"),
     scored: (member, score) => add(String(score), member),
     hash: () => unordered("hash"),

@@ -1,4 +1,4 @@
-/** Parses a value by its RDB type. The layouts are those of `rdbLoadObject` in Redis 3.2 to 8.10 and Valkey 9. */
+/** Parses a value by its RDB type. The layouts are those of `rdbLoadObject` in Redis 3.2 to 8.12 and Valkey 9. */
 import { RdbValueError, visitInteger, type ValueInput } from "./value-input.ts";
 import { MODULE_VALUE, moduleOf, readModuleValue, MODULE_READERS } from "./module-values.ts";
 import * as rows from "./packed-rows.ts";
@@ -65,6 +65,9 @@ const NODE_PACKED = 2;
 /** Only the release candidates of Redis 7.4 gave this type another meaning. */
 export const VALKEY_EXPIRING_HASH = 22;
 
+export const EXPIRING_PACKED_SET = 34;
+export const EXPIRING_SET = 35;
+
 const READERS: Readonly<Record<number, ReadValue>> = {
   0: (input, visitor) => visitor.string(input.string()),
   1: readList,
@@ -88,6 +91,8 @@ const READERS: Readonly<Record<number, ReadValue>> = {
   25: readExpiringPackedHash,
   [TEMPLATE_HASH_PACKED]: readPackedTemplateHash,
   [TEMPLATE_HASH_PLAIN]: readPlainTemplateHash,
+  [EXPIRING_PACKED_SET]: readExpiringPackedSet,
+  [EXPIRING_SET]: readExpiringSet,
   ...Object.fromEntries([...STREAM_VERSIONS].map(([type, version]) => [type, stream(version)])),
 };
 
@@ -118,7 +123,7 @@ function readList(input: ValueInput, visitor: ValueVisitor): void {
 
 function readSet(input: ValueInput, visitor: ValueVisitor): void {
   visitor.set();
-  for (let left = input.count(); left > 0; left -= 1) visitor.member(input.string());
+  for (let left = input.count(); left > 0; left -= 1) visitor.member(input.string(), 0);
 }
 
 function readSortedSet(
@@ -169,7 +174,7 @@ function packedList(row: rows.PackedRow): ReadValue {
 function packedSet(row: rows.PackedRow): ReadValue {
   return (input, visitor) => {
     visitor.set();
-    for (const member of row(input.string())) visitor.member(member);
+    for (const member of row(input.string())) visitor.member(member, 0);
   };
 }
 
@@ -242,11 +247,31 @@ function readExpiringHash(input: ValueInput, visitor: ValueVisitor): void {
 function readExpiringPackedHash(input: ValueInput, visitor: ValueVisitor): void {
   visitor.hash();
   input.take(8);
-  for (const [name, value, expiry] of groupsOf(rows.listpack(input.string()), 3)) {
-    const word = expiry.toString("latin1");
-    if (!/^\d{1,16}$/u.test(word)) throw new RdbValueError("a time is no number");
-    visitor.field(name, value, timeOf(BigInt(word)));
+  for (const [name, value, expiry] of groupsOf(rows.listpack(input.string()), 3))
+    visitor.field(name, value, timeOfText(expiry));
+}
+
+/** Redis 8.12: sets have the same two layouts, without values. */
+function readExpiringSet(input: ValueInput, visitor: ValueVisitor): void {
+  visitor.set();
+  const earliestMs = timeOf(input.take(8).readBigInt64LE(0));
+  for (let left = input.count(); left > 0; left -= 1) {
+    const later = input.length();
+    visitor.member(input.string(), later === 0 ? 0 : earliestMs + later - 1);
   }
+}
+
+function readExpiringPackedSet(input: ValueInput, visitor: ValueVisitor): void {
+  visitor.set();
+  input.take(8);
+  for (const [member, expiry] of groupsOf(rows.listpack(input.string()), 2))
+    visitor.member(member, timeOfText(expiry));
+}
+
+function timeOfText(text: Buffer): number {
+  const word = text.toString("latin1");
+  if (!/^\d{1,16}$/u.test(word)) throw new RdbValueError("a time is no number");
+  return timeOf(BigInt(word));
 }
 
 function timeOf(ms: bigint): number {

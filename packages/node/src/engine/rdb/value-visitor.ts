@@ -61,7 +61,8 @@ export interface ValueVisitor {
   /** The bytes are valid during the call. */
   element(buffer: Buffer, start: number, end: number): void;
   set(): void;
-  member(member: Buffer): void;
+  /** `expireAtMs` is 0 for a member that does not expire. */
+  member(member: Buffer, expireAtMs: number): void;
   sortedSet(): void;
   scored(member: Buffer, score: number): void;
   hash(): void;

@@ -186,6 +186,9 @@ export const chargesNames: Rule = (level) => level >= LEVEL_0_5;
 /** FERRITE.IMPORT is administrative, and an import keeps only the expired keys that it has written. Before, it kept all. */
 export const confinesImports: Rule = (level) => level >= LEVEL_0_5;
 
+/** The options, payloads and fields of INFO that Redis 8.10 and 8.12 have added exist. */
+export const hasRedis812: ReplyRule = (level = FEATURE_LEVEL_MAX) => level >= LEVEL_0_5;
+
 // Until release 0.3.0.
 
 /** A script is stopped after the steps of the former setting `lua-step-limit`. */

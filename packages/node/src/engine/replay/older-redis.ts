@@ -1,9 +1,9 @@
 /**
  * Releases 0.2.0 and 0.3.0 imitated one of the Redis versions 7.0 to 8.6, and named it in each log record of a stream
  * command, script or transaction. Earlier releases imitated 7.0. This file lists the differences from today's behaviour
- * that decide what such a record stores, including the values that a script can read and then store.
+ * that decide what such a record stores, including the values that a script can read and then store. Release 0.4.0 imitated 8.8.
  */
-import { LEVEL_0_4 } from "../feature-level.ts";
+import { LEVEL_0_4, LEVEL_0_5 } from "../feature-level.ts";
 
 export interface OlderRedis {
   /** The version that scripts see. */
@@ -21,7 +21,7 @@ export interface OlderRedis {
   /** XINFO STREAM has no fields for idempotent writes. */
   readonly hidesIdempotency: boolean;
   /** XINFO STREAM FULL has no `nacked-count`, whatever the mark. */
-  readonly hidesReleasedCount: true;
+  readonly hidesReleasedCount: boolean;
   /** Scripts may not pass BLOCK to XREAD and XREADGROUP. */
   readonly refusesBlockInScripts: boolean;
   /** XREADGROUP treats `+` as an invalid ID, instead of explaining that it is meaningless. */
@@ -36,9 +36,9 @@ export interface OlderRedis {
    * the condition and the fields of HEXPIRE have fixed positions,
    * REDUCE of VADD may add dimensions, and `redis.acl_check_cmd` accepts any number of arguments.
    */
-  readonly hasOlderParsers: true;
+  readonly hasOlderParsers: boolean;
   /** Scripts lack `server`, `redis.abort` and `cjson.decode_array_with_array_mt`, whatever the mark. */
-  readonly lacksNewerLua: true;
+  readonly lacksNewerLua: boolean;
   /** The reply of OBJECT REFCOUNT for this integer, or for NaN if the value is none. Small integers counted as shared, whatever the mark. */
   referenceCount(integer: number): number;
 }
@@ -89,7 +89,16 @@ const MARKED: ReadonlyMap<number, OlderRedis> = new Map(
   [702, 704, 800, 802, 804, NEWEST_MARK].map((mark) => [mark, olderRedis(mark)]),
 );
 
+const RELEASE_0_4: OlderRedis = {
+  ...olderRedis(808),
+  hidesReleasedCount: false,
+  hasOlderParsers: false,
+  lacksNewerLua: false,
+  referenceCount: () => 1,
+};
+
 /** The rules for a record with this mark, or undefined if today's rules apply. */
 export function olderRedisOf(featureLevel: number, mark: number): OlderRedis | undefined {
-  return featureLevel >= LEVEL_0_4 ? undefined : (MARKED.get(mark) ?? UNMARKED_REDIS);
+  if (featureLevel >= LEVEL_0_5) return undefined;
+  return featureLevel >= LEVEL_0_4 ? RELEASE_0_4 : (MARKED.get(mark) ?? UNMARKED_REDIS);
 }

@@ -154,6 +154,10 @@ export class ApplyContext implements WriteContext, Restorable {
     return this.#budget.user;
   }
 
+  get changedElements(): string[] | null {
+    return this.changes.elements;
+  }
+
   get effects(): ChangeFeed | null {
     return this.changes.feed;
   }

@@ -66,7 +66,7 @@ export function importedName(
 }
 
 export function mayExpire(keyspace: KeyspaceApi, ref: EntryRef): boolean {
-  return keyspace.expireAtMs(ref) !== 0 || keyspace.hashes.hasDeadlines(ref);
+  return keyspace.expireAtMs(ref) !== 0 || keyspace.deadlines.areIn(ref);
 }
 
 export interface ImportRecord {

@@ -1,6 +1,12 @@
 /** Distributes key changes and messages during apply. Commands report each change once, in order, and this module notifies all listeners. */
 import { byteString } from "../resp/byte-strings.ts";
-import { DATABASES, type Journal, type KeyObserver, type Restorable } from "@ferrite/storage";
+import {
+  DATABASES,
+  type Journal,
+  type KeyObserver,
+  type Keyspace,
+  type Restorable,
+} from "@ferrite/storage";
 import { ENTRIES_RELEASED, KeyEvent } from "../commands/key-event.ts";
 import type { Publication } from "../commands/views/pubsub-view.ts";
 import type { ApplyTimeSlice } from "./apply-listener.ts";
@@ -12,6 +18,8 @@ import type { ChangeFeed, FeedListener } from "./feed/change-feed.ts";
 export interface KeyChangeListener {
   /** False lets the caller skip all notifications. */
   readonly listens: boolean;
+  /** Whether it wants the changed fields of hashes, and the events "overwritten" and "type_changed". */
+  wantsDetails?(): boolean;
   /** The key `buffer[start, end)` was modified or deleted. The bytes are valid only during the call. */
   keyChanged(
     buffer: Uint8Array,
@@ -27,6 +35,7 @@ export interface KeyChangeListener {
     kind: KeyEvent,
     event: string,
     database: number,
+    fields?: readonly string[],
   ): void;
   /**
    * The key or some hash fields have expired for reads, but their removal is not committed yet (see KeyObserver).
@@ -86,6 +95,8 @@ export interface AwaitedLines extends AwaitedKeys {
 export interface AwaitedReads extends AwaitedKeys {
   /** An awaited key has changed, and some of its blocked readers have not been checked since. */
   readonly hasReady: boolean;
+  /** The names of the awaited keys (`nameIn`). */
+  keys(): Iterable<string>;
   /** Returns false if `throttle` interrupted it. It must then be called again before anything else is applied. */
   serve(throttle: ApplyTimeSlice | null): boolean;
 }
@@ -100,14 +111,23 @@ interface HeldEvent {
   readonly event: string;
   readonly database: number;
   readonly isChange: boolean;
+  readonly fields?: readonly string[] | undefined;
 }
+
+/** The events of the commands that replace a whole value. Redis reports "overwritten" before the first kind, and after the second. */
+const STORING = /^set$|store$/;
+const CARRYING = /^(?:rename_to|copy_to|restore)$/;
+
+type Notice = Omit<HeldEvent, "key">;
 
 /** The memory of a held event besides its key. */
 export const HELD_EVENT_BYTES = 96;
 
 export class KeyChanges implements KeyObserver, Restorable {
   /** Supplies the database of the running command. */
-  readonly #place: { readonly database: number };
+  readonly #place: Keyspace;
+  /** The fields that have changed since the last report. */
+  #elements: string[] = [];
   changeListener: KeyChangeListener | null = null;
   waiting: AwaitedLines | null = null;
   reads: AwaitedReads | null = null;
@@ -134,7 +154,7 @@ export class KeyChanges implements KeyObserver, Restorable {
   #expiredBefore = 0;
   #changedBefore = 0;
 
-  constructor(keyspace: { readonly database: number; readonly journal: Journal }) {
+  constructor(keyspace: Keyspace) {
     this.#place = keyspace;
     this.#journal = keyspace.journal;
   }
@@ -159,6 +179,7 @@ export class KeyChanges implements KeyObserver, Restorable {
 
   readonly #endRequest = (): void => {
     this.stamps.release();
+    if (this.#elements.length > 0) this.#elements = [];
     this.#held = null;
   };
 
@@ -178,10 +199,44 @@ export class KeyChanges implements KeyObserver, Restorable {
     // Only some nodes have a listener, but all must charge the same memory.
     if (journal.isOpen) journal.copiedBytes += HELD_EVENT_BYTES + end - start;
     if (changeListener === null || !changeListener.listens) return;
+    if (changeListener.wantsDetails?.() === true)
+      return this.#notifyInDetail(buffer, start, end, { kind, event, database, isChange: true });
     if (journal.holdsEffects)
       return this.#hold(buffer, start, end, { kind, event, database, isChange: true });
     changeListener.keyChanged(buffer, start, end, kind, database);
     changeListener.keyEvent(buffer, start, end, kind, event, database);
+  }
+
+  /** See `WriteContext.changedElements`. */
+  get elements(): string[] | null {
+    return this.changeListener?.wantsDetails?.() === true ? this.#elements : null;
+  }
+
+  #notifyInDetail(buffer: Uint8Array, start: number, end: number, change: Notice): void {
+    const keyspace = this.#place;
+    const { kind, event, database } = change;
+    const elements = this.#elements.splice(0);
+    const notices = [{ ...change, fields: kind === KeyEvent.Hash ? elements : undefined }];
+    const { replacedType } = keyspace;
+    if (replacedType !== null && (STORING.test(event) || CARRYING.test(event))) {
+      const type = keyspace.type(keyspace.find(buffer, start, end, 0));
+      const rest = { database, isChange: false, fields: undefined };
+      const replaced = [
+        { kind: KeyEvent.Overwritten, event: "overwritten", ...rest },
+        { kind: KeyEvent.TypeChanged, event: "type_changed", ...rest },
+      ].slice(0, type === replacedType ? 1 : 2);
+      notices.splice(CARRYING.test(event) ? 1 : 0, 0, ...replaced);
+    }
+    for (const notice of notices) {
+      if (this.#journal.holdsEffects) this.#hold(buffer, start, end, notice);
+      else this.#notify(buffer, start, end, notice);
+    }
+  }
+
+  #notify(buffer: Uint8Array, start: number, end: number, notice: Notice): void {
+    const { kind, event, database, isChange, fields } = notice;
+    if (isChange) this.changeListener?.keyChanged(buffer, start, end, kind, database);
+    this.changeListener?.keyEvent(buffer, start, end, kind, event, database, fields);
   }
 
   /** Reports an event that does not count as a change of the key. */
@@ -239,21 +294,18 @@ export class KeyChanges implements KeyObserver, Restorable {
   }
 
   /** Delays a notification until the request commits. */
-  #hold(buffer: Uint8Array, start: number, end: number, rest: Omit<HeldEvent, "key">): void {
+  #hold(buffer: Uint8Array, start: number, end: number, rest: Notice): void {
     if (this.#held === null || !this.#journal.isLastEffect(this.#held.effect)) this.#beginHolding();
-    const { kind, event, database, isChange } = rest;
+    const { kind, event, database, isChange, fields } = rest;
     const key = byteString(buffer, start, end);
-    this.#held!.events.push({ key, kind, event, database, isChange });
+    this.#held!.events.push({ key, kind, event, database, isChange, fields });
   }
 
   #beginHolding(): void {
     const events: HeldEvent[] = [];
     const effect = (): void => {
-      for (const { key: name, kind, event, database, isChange } of events) {
-        const key = Buffer.from(name, "latin1");
-        if (isChange) this.changeListener?.keyChanged(key, 0, key.length, kind, database);
-        this.changeListener?.keyEvent(key, 0, key.length, kind, event, database);
-      }
+      for (const held of events)
+        this.#notify(Buffer.from(held.key, "latin1"), 0, held.key.length, held);
     };
     this.#held = { events, effect };
     this.#journal.afterCommit(effect);
@@ -268,8 +320,9 @@ export class KeyChanges implements KeyObserver, Restorable {
     this.changed(buffer, start, end, KeyEvent.Expired, "expired");
   }
 
-  fieldExpired(buffer: Uint8Array, start: number, end: number): void {
-    this.feed?.fieldExpired(buffer, start, end);
+  elementExpired(buffer: Uint8Array, start: number, end: number): void {
+    this.feed?.elementExpired(buffer, start, end);
+    this.elements?.push(byteString(buffer, start, end));
   }
 
   keyOverdue(buffer: Uint8Array, start: number, end: number, fields: number): void {

@@ -284,7 +284,7 @@ function lookUp(
   if (type === ValueType.Hash) {
     hashes.open(ref, 0);
     hashes.find(...member);
-  } else if (type === ValueType.Set) sets.open(ref).has(...member);
+  } else if (type === ValueType.Set) sets.open(ref, 0).has(...member);
   else if (type === ValueType.SortedSet) {
     const score = sortedSets.find(ref, ...member);
     // A write also changes the tree that is ordered by score.

@@ -2,7 +2,7 @@
  * Removes the keys that the leader has named for expiry or eviction. Each key is checked again at the entry's log position, so all nodes
  * remove the same keys.
  */
-import type { Keyspace } from "@ferrite/storage";
+import { ValueType, type Keyspace } from "@ferrite/storage";
 import type { EvictionPolicy } from "../commands/setting-declarations.ts";
 import { isVolatileOnly } from "../commands/memory-refusals.ts";
 import { KeyEvent } from "../commands/key-event.ts";
@@ -39,7 +39,7 @@ export function applyRemovals(machine: ReplicatedState, begun: BegunEntry): void
   if (evicted > 0) listener.evicted?.(evicted);
 }
 
-/** Removes keys and hash fields that have expired at the entry's time, so a key that was rewritten meanwhile stays. */
+/** Removes keys, hash fields and set members that have expired at the entry's time, so a key that was rewritten meanwhile stays. */
 export function applyExpiry(
   keyspace: Keyspace,
   reader: BatchReader,
@@ -54,9 +54,11 @@ export function applyExpiry(
     if (living === 0) keyspace.remove(buffer, recordStart, recordEnd, timeMs);
     else {
       attempt(() => {
-        if (keyspace.hashes.sweep(living, timeMs) === 0) return;
-        changes.changed(buffer, recordStart, recordEnd, KeyEvent.Hash, "hexpired");
-        if (keyspace.hashes.isMissing)
+        const isSet = keyspace.type(living) === ValueType.Set;
+        if (keyspace.deadlines.sweep(living, timeMs) === 0) return;
+        const kind = isSet ? KeyEvent.Set : KeyEvent.Hash;
+        changes.changed(buffer, recordStart, recordEnd, kind, isSet ? "sexpired" : "hexpired");
+        if (keyspace.find(buffer, recordStart, recordEnd, timeMs) === 0)
           changes.happened(buffer, recordStart, recordEnd, KeyEvent.Generic, "del");
       });
     }
@@ -80,6 +82,7 @@ export function applyEviction(
     keyspace.makeRoom();
     const { buffer, recordStart, recordEnd } = reader;
     const ref = keyspace.find(buffer, recordStart, recordEnd, timeMs);
+    if (ref !== 0 && keyspace.blessed.has(ref)) continue;
     // A client may have removed the key's TTL since the leader chose it.
     const isLasting = ref !== 0 && keyspace.expireAtMs(ref) === 0;
     const quota = settings.quotas.of(database, buffer, recordStart, recordEnd);

@@ -100,10 +100,10 @@ export class SnapshotReader {
   }
 }
 
-/** Each of these is validated by the module that restores it (`restoreParts`). */
+/** Each of these is validated by the module that uses it (`restoreParts`). */
 const OPTIONAL_PARTS = (
   "members settings waiting scripts subscribers computations searchIndexes imports shard cold " +
-  "feed hashSeed changes requestMicroseconds messageCounts"
+  "feed hashSeed changes requestMicroseconds messageCounts blessedKeys"
 ).split(" ") as (keyof StateHeader)[];
 
 function checkHeader(value: unknown): StateHeader {
@@ -180,6 +180,8 @@ export interface StateHeader {
   readonly computations?: readonly ComputationRecord[];
   /** Absent if there are no indexes. */
   readonly searchIndexes?: SearchIndexesRecord;
+  /** The number of blessed keys, whose names are among the pages. Absent if there are none. */
+  readonly blessedKeys?: number;
   /** Absent if no import is running. */
   readonly imports?: readonly ImportRecord[];
   /** Absent in an unsharded cluster. */

@@ -96,7 +96,8 @@ export class StateMachine extends ReplicatedState {
   }
 
   header(): StateHeader {
-    return headerOf(this);
+    const blessedKeys = this.keyspace.blessed.count;
+    return blessedKeys === 0 ? headerOf(this) : { ...headerOf(this), blessedKeys };
   }
 
   /**
@@ -306,8 +307,8 @@ export class StateMachine extends ReplicatedState {
   }
 
   #followLevel(): void {
-    const { hashes, cold } = this.keyspace;
-    hashes.paged.listsAll = listsExpiringHashes(this.members.level);
+    const { deadlines, cold } = this.keyspace;
+    deadlines.requireListings(listsExpiringHashes(this.members.level));
     cold.movesStubs = cold.movesPages = hasColdPages(this.members.level);
   }
 

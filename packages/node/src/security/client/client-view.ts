@@ -97,6 +97,8 @@ export interface ClientView {
   /** The database chosen with SELECT. */
   database: number;
   noEvict: boolean;
+  /** Null until the connection uses HIMPORT. */
+  fieldSets: FieldSets | null;
   noTouch: boolean;
   /** These three count from the start of the connection. */
   readonly receivedBytes: number;
@@ -157,4 +159,12 @@ export interface ClientView {
   logIn(user: User, users: UserTable): void;
   /** For RESET: reverts to the identity of a new connection, which is the certificate's user, if any. */
   logOut(users: UserTable): void;
+}
+
+/** The field sets of HIMPORT, by name. */
+export interface FieldSets {
+  readonly prepared: Map<string, Buffer>;
+  bytes: number;
+  /** What the open transaction prepares or discards. Its writes need that before it runs. */
+  readonly queued: Map<string, Buffer | undefined>;
 }

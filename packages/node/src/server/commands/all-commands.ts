@@ -39,12 +39,14 @@ import { CommandTable } from "../../engine/commands/registry/table.ts";
 import { functionCommand } from "./scripting/function.ts";
 import { script } from "./scripting/script.ts";
 import { commandsIn } from "../../engine/commands/builders.ts";
+import { himport } from "./himport.ts";
 
 const COMMANDS: readonly CommandSpec[] = commandsIn(
   {
     acl,
     slowlog,
     hotkeys,
+    himport,
     latency,
     module,
     debug,

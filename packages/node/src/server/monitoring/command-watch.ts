@@ -231,7 +231,7 @@ export class CommandWatch {
 
   /** What the slow log keeps of a request. */
   wordsOf(command: RunnableCommand, argv: Argv): readonly Buffer[] {
-    return keptWords(argv, this.#hidden(command, argv));
+    return keptWords(argv, this.#hidden(command, argv), this.#parts.config());
   }
 
   #count(command: RunnableCommand, tookMs: number): void {

@@ -66,10 +66,6 @@ export interface SlowCommand {
   readonly user: string;
 }
 
-/** Requests are truncated at the same limits as in Redis. */
-const WORDS_MAX = 32;
-const WORD_BYTES_MAX = 128;
-
 export class SlowLog {
   readonly #lengthMax: () => number;
   /** Oldest first. */
@@ -102,20 +98,26 @@ export class SlowLog {
 }
 
 /** Copies the part of a request that the log keeps. `hidden` returns the replacement for a secret argument, or null. */
-export function keptWords(argv: Argv, hidden: (index: number) => string | null): Buffer[] {
-  const isCut = argv.count > WORDS_MAX;
-  const count = isCut ? WORDS_MAX - 1 : argv.count;
+export function keptWords(
+  argv: Argv,
+  hidden: (index: number) => string | null,
+  limits: { readonly slowLogWordsMax: number; readonly slowLogWordBytesMax: number },
+): Buffer[] {
+  const isCut = argv.count > limits.slowLogWordsMax;
+  const count = isCut ? limits.slowLogWordsMax - 1 : argv.count;
   const words: Buffer[] = [];
   for (let index = 0; index < count; index++) {
     const text = hidden(index);
-    words.push(text === null ? keptWord(argv.bytes(index)) : Buffer.from(text));
+    words.push(
+      text === null ? keptWord(argv.bytes(index), limits.slowLogWordBytesMax) : Buffer.from(text),
+    );
   }
   if (isCut) words.push(Buffer.from(`... (${argv.count - count} more arguments)`));
   return words;
 }
 
-function keptWord(bytes: Buffer): Buffer {
-  if (bytes.length <= WORD_BYTES_MAX) return Buffer.from(bytes);
-  const rest = Buffer.from(`... (${bytes.length - WORD_BYTES_MAX} more bytes)`);
-  return Buffer.concat([bytes.subarray(0, WORD_BYTES_MAX), rest]);
+function keptWord(bytes: Buffer, bytesMax: number): Buffer {
+  if (bytes.length <= bytesMax) return Buffer.from(bytes);
+  const rest = Buffer.from(`... (${bytes.length - bytesMax} more bytes)`);
+  return Buffer.concat([bytes.subarray(0, bytesMax), rest]);
 }

@@ -15,6 +15,11 @@ export class KeyEvents implements KeyChangeListener {
     return this.#listeners.length > 0;
   }
 
+  wantsDetails(): boolean {
+    for (const listener of this.#listeners) if (listener.wantsDetails?.() === true) return true;
+    return false;
+  }
+
   listen(listener: KeyListener): void {
     if (!this.#listeners.includes(listener)) this.#listeners = [...this.#listeners, listener];
   }
@@ -35,9 +40,10 @@ export class KeyEvents implements KeyChangeListener {
     kind,
     event,
     database,
+    fields,
   ) => {
     for (const listener of this.#listeners) {
-      listener.keyEvent?.(buffer, start, end, kind, event, database);
+      listener.keyEvent?.(buffer, start, end, kind, event, database, fields);
     }
   };
 

@@ -38,6 +38,8 @@ function prepared(ports: Partial<RdbDownloadPorts> = {}, waitingBytes = 0) {
     wantsStream: false,
     isFerrite: false,
     valkeyVersion: null,
+    redisVersion: "8.8.0",
+    parts: ["keys", "functions"],
     host: null,
     port: 0,
   };

@@ -1,4 +1,4 @@
-import { Keyspace, SWEPT_FIELDS_MAX } from "@ferrite/storage";
+import { Keyspace, SWEPT_ELEMENTS_MAX } from "@ferrite/storage";
 import { beforeEach, describe, expect, it } from "vitest";
 import {
   BACKLOG_SHARES_MAX,
@@ -51,7 +51,7 @@ describe("the leader's expiry scan", () => {
 
   function sweep(key: string, nowMs: number): void {
     const { buffer, start, end } = range(key);
-    keyspace.hashes.sweep(keyspace.find(buffer, start, end, nowMs), nowMs);
+    keyspace.deadlines.sweep(keyspace.find(buffer, start, end, nowMs), nowMs);
   }
 
   it("lists a hash for cleanup only once some of its fields have expired", () => {
@@ -86,7 +86,7 @@ describe("the leader's expiry scan", () => {
   });
 
   it("lists more hashes with expired fields per scan when there were more writes", () => {
-    for (let n = 0; n < 20; n++) addHash(`h${n}`, SWEPT_FIELDS_MAX / 2, NOW_MS);
+    for (let n = 0; n < 20; n++) addHash(`h${n}`, SWEPT_ELEMENTS_MAX / 2, NOW_MS);
     const hashesOfEntries = (changes: number, atMs: number): readonly number[] =>
       cycle.tick(keyspace, NOW_MS + 1, atMs, { changes }).map((entry) => keysIn([entry]).length);
     expect(hashesOfEntries(0, 0)).toEqual([2]);
@@ -112,7 +112,7 @@ describe("the leader's expiry scan", () => {
   });
 
   it("lists a hash again after 10 ms if it has more expired fields than one log entry can remove", () => {
-    addHash("h", SWEPT_FIELDS_MAX + 1, NOW_MS);
+    addHash("h", SWEPT_ELEMENTS_MAX + 1, NOW_MS);
     expect(keysIn(cycle.tick(keyspace, NOW_MS + 1, 0))).toEqual(["h"]);
     sweep("h", NOW_MS + 1);
     expect(keysIn(cycle.tick(keyspace, NOW_MS + 1, 9))).toEqual([]);

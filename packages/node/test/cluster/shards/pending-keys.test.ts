@@ -10,6 +10,7 @@ import {
 } from "../../../../storage/test/keyspace/snapshot-taking.ts";
 import { PendingKeys, withoutKey, type Batch } from "../../../src/cluster/shards/pending-keys.ts";
 import {
+  BLESSED,
   CHUNK,
   readMovedKeys,
   storeMovedKey,
@@ -57,7 +58,9 @@ class Move {
     for (const moved of readMovedKeys(bytes, true)) {
       const { key, type, value, expireAtMs } = moved;
       keyspace.makeRoom();
-      if (type !== CHUNK) {
+      if (type === BLESSED) {
+        keyspace.blessed.set(keyspace.find(key.buffer, key.start, key.end, nowMs), true);
+      } else if (type !== CHUNK) {
         keyspace.remove(key.buffer, key.start, key.end, nowMs);
         if (type !== null) storeMovedKey(keyspace, moved, { type, nowMs, featureLevel: 11 });
       } else if (keyspace.largeValues.import(key, value, nowMs) === "finished") {

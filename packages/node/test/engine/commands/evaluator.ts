@@ -38,13 +38,13 @@ export interface EvaluatorOptions {
 }
 
 /** Takes a getter, because the evaluator's keyspace can be replaced. */
-function placeOf(keyspace: () => Keyspace): Pick<Keyspace, "database" | "journal"> {
-  return {
-    journal: keyspace().journal,
-    get database() {
-      return keyspace().database;
+function placeOf(keyspace: () => Keyspace): Keyspace {
+  return new Proxy(keyspace(), {
+    get(_, name: keyof Keyspace) {
+      const member: unknown = keyspace()[name];
+      return typeof member === "function" ? member.bind(keyspace()) : member;
     },
-  };
+  });
 }
 
 export class Evaluator {

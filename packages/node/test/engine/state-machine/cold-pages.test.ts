@@ -131,7 +131,7 @@ describe("a large collection on disk", () => {
       node.apply(["SWAPDB 0 1", `RENAME other ${key}`, `MOVE ${key} 1`, "SWAPDB 0 1"]);
     }
     expect(keyspace.cold.segments.liveBytes).toBe(liveBytes);
-    expect(keyspace.hashes.visitDue(1e6, 10, () => undefined)).toBe(1);
+    expect(keyspace.deadlines.visitDue(1e6, 10, () => undefined)).toBe(1);
     expect(run(`DEL ${LARGE_KEYS.join(" ")}`)[0]).toBe(":5\r\n");
     while (keyspace.hasWaste) keyspace.makeRoom();
     expect(keyspace.cold.segments.sealed.size).toBe(0);

@@ -146,6 +146,9 @@ export class RandomWorkload {
         random.oneIn(3) ? "persist @" : `hpexpireat @ ${random.pick(DEADLINES_MS)} FIELDS 1 y`,
       );
     }
+    if (family === "set" && random.oneIn(2))
+      lines.push(`saddex @ PXAT ${random.pick(DEADLINES_MS)} MEMBERS 3 y 7 44`);
+    if (random.oneIn(8)) lines.push("bless set @ NO-EVICT");
     this.apply(lines.map((line) => encodeWords(line.replace("@", key).split(" "))));
   }
 

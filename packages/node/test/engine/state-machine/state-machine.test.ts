@@ -224,7 +224,7 @@ describe("the replicated state machine", () => {
     target.apply(entry(2, { ...sweep, timeMs: 1010 }), NO_CLIENTS);
     expect(has(target, "all")).toBe(true);
     target.apply(entry(3, { ...sweep, timeMs: 1011 }), NO_CLIENTS);
-    expect([has(target, "all"), target.keyspace.hashes.haveDeadlines]).toEqual([false, false]);
+    expect([has(target, "all"), !target.keyspace.deadlines.isEmpty]).toEqual([false, false]);
     const left = entry(4, { commands: [["HDEL", "some", "a", "b"]], sequence: 2 });
     expect(repliesTo(target, left)).toBe(":1\r\n");
   });

@@ -22,7 +22,7 @@ function summaryOf(machine: StateMachine): unknown {
     keys: [0, 1].map((database) => [keyspace.sizeOf(database), keyspace.volatileSizeOf(database)]),
     bytes: keyspace.sizes.totalBytes,
     coldBytes: keyspace.cold.segments.liveBytes,
-    haveDeadlines: keyspace.hashes.haveDeadlines,
+    haveDeadlines: !keyspace.deadlines.isEmpty,
   };
 }
 
@@ -72,7 +72,7 @@ const DEFECTS: readonly (readonly [string, family: string, RegExp, (node: ColdMa
       "RESTORE leaves a hash out of the index of expiring fields",
       "hash",
       /is not listed/,
-      ({ machine }) => vi.spyOn(machine.keyspace.hashes.paged, "ensureListed").mockReturnValue(),
+      ({ machine }) => vi.spyOn(machine.keyspace.deadlines, "ensureListed").mockReturnValue(),
     ],
     [
       "RENAME leaves the old name in the index of expiring fields",
@@ -113,8 +113,8 @@ it("replicas stay equal when they replay a log of release 0.3.0 in which RESTORE
   }
   restarted.restart();
   expect(summaryOf(restarted.machine)).toEqual(summaryOf(replaying.machine));
-  expect(replaying.machine.keyspace.hashes.haveDeadlines).toBe(false);
+  expect(!replaying.machine.keyspace.deadlines.isEmpty).toBe(false);
   for (const node of [replaying, restarted]) node.raiseLevel(12);
   expect(summaryOf(restarted.machine)).toEqual(summaryOf(replaying.machine));
-  expect(replaying.machine.keyspace.hashes.haveDeadlines).toBe(true);
+  expect(!replaying.machine.keyspace.deadlines.isEmpty).toBe(true);
 });

@@ -328,7 +328,7 @@ export class ColdPages {
     const typeByte = this.#entries.live.store.entries.typeByte(ref);
     if ((typeByte & HAS_PAGES) === 0) return NO_TREES;
     if (typeByte !== UNFINISHED_TREES) return pagedValueOf(this.#collections, typeByte).layout;
-    return this.#collections.unfinished.layoutOf(this.#entries.bytesOf(ref)[0])!;
+    return this.#collections.unfinished.layoutIn(this.#entries.bytesOf(ref))!;
   }
 
   /** The result is reused by the next call. Every value has the roots of all its movable trees. */

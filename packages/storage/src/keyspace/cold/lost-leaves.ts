@@ -4,7 +4,6 @@ import { compareBytes } from "../pages/byte-order.ts";
 import type { TreePath } from "../pages/tree-path.ts";
 import type { TreeRoot } from "../pages/tree-root.ts";
 import { rootIn, type CollectionEntries, type TreePlace } from "../values/collection-entries.ts";
-import { EXPIRING_HASH } from "../values/hash/hash-pages.ts";
 import { HASH_PREFIX_BYTES, HashedKey } from "../values/hashed-tree.ts";
 import { readScore, SCORE_BYTES } from "../values/score-bytes.ts";
 import { ScoredMember } from "../values/sorted-set/scored-member.ts";
@@ -48,12 +47,13 @@ export function dropLeaves(
     ...place,
     root: rootIn(entries.bytesOf(ref), place),
   }));
+  const isExpiring = collections.deadlines.areIn(ref);
   const changed = trees.slice(0, type === ValueType.SortedSet ? 2 : 1);
   const gaps = changed.map((tree, index) =>
     removeRuns(
       tree,
       runs.filter((run) => run.tree === index),
-      type === ValueType.SortedSet || typeByte === EXPIRING_HASH,
+      type === ValueType.SortedSet || isExpiring,
     ),
   );
   if (type === ValueType.SortedSet) refillSortedSet(entries, changed, gaps);
@@ -64,9 +64,12 @@ export function dropLeaves(
     entries.remove(ref);
     return false;
   }
-  if (typeByte === EXPIRING_HASH) {
+  if (isExpiring) {
     const names = gaps[0].flatMap((gap) => keysIn(trees[1], gap));
-    collections.hashes.paged.removeDeadlines(ref, names.map(rangeOf));
+    (type === ValueType.Set ? collections.sets : collections.hashes).paged.removeDeadlines(
+      ref,
+      names.map(rangeOf),
+    );
   }
   return true;
 }

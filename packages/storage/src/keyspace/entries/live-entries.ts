@@ -4,7 +4,14 @@
  */
 import { AccessClock, type UseCounting } from "./access-clock.ts";
 import { Compaction } from "./compaction.ts";
-import type { ByteRange, EntryMeter, EntryRef, IndexListener, KeyObserver } from "./ports.ts";
+import type {
+  ByteRange,
+  EntryMeter,
+  EntryRef,
+  IndexListener,
+  KeyMarks,
+  KeyObserver,
+} from "./ports.ts";
 import type { ArenaOptions } from "./arena.ts";
 import {
   COLD_KEY_BYTES_MAX,
@@ -47,6 +54,9 @@ export class LiveEntries {
   observer: KeyObserver | null = null;
   listener: IndexListener | null = null;
   meter: EntryMeter | null = null;
+  marks: KeyMarks | null = null;
+  /** The type byte of the unexpired value that the last new value has replaced, or -1. */
+  replacedTypeByte = -1;
   /** Whether `moveTo` leaves a cold value on disk. Logs up to release 0.3.0 have made it resident. */
   movesStubs = true;
   /** Counts the bytes that `splice` has added to or moved in values that are too long for a block. */
@@ -137,12 +147,13 @@ export class LiveEntries {
   /** Notifies the observer that a key is about to get a value. `old` is its current entry, or 0. */
   announce(old: EntryRef, key: Uint8Array, start: number, end: number, nowMs: number): void {
     const { observer } = this;
-    if (observer === null) return;
+    this.#noteReplaced(old, nowMs);
     if (old !== 0) {
-      if (!this.store.entries.isExpired(old, nowMs)) return;
-      observer.keyExpired(key, start, end);
+      if (this.replacedTypeByte >= 0) return;
+      this.marks?.set(old, false);
+      observer?.keyExpired(key, start, end);
     }
-    observer.keyMade(key, start, end);
+    observer?.keyMade(key, start, end);
   }
 
   /** Adds a new entry to the index, replacing `replaced` unless that is 0. The caller must have preserved `replaced` for snapshots. */
@@ -312,6 +323,7 @@ export class LiveEntries {
     }
     const lived = !store.entries.isExpired(ref, nowMs);
     if (!lived) this.observer?.keyExpired(buffer, start, end);
+    this.marks?.set(ref, false);
     this.epochs.preserve(store, ref, hash);
     this.#unindex(ref, hash);
     this.discard(ref);
@@ -321,6 +333,7 @@ export class LiveEntries {
   removeEntry(ref: EntryRef): void {
     const { store } = this;
     const hash = this.hashOf(ref);
+    this.marks?.set(ref, false);
     this.epochs.preserve(store, ref, hash);
     this.#unindex(ref, hash);
     this.discard(ref);
@@ -345,6 +358,7 @@ export class LiveEntries {
         paged.push(ref);
         return false;
       }
+      this.marks?.set(ref, false);
       epochs.preserve(store, ref, hash);
       this.meter?.count(ref, -1);
       this.#free(ref);
@@ -396,6 +410,7 @@ export class LiveEntries {
       return ref;
     }
     const { observer } = this;
+    this.#noteReplaced(replaced, nowMs);
     if (observer !== null) {
       if (replaced !== 0 && entries.isExpired(replaced, nowMs)) {
         observer.keyExpired(to.buffer, to.start, to.end);
@@ -446,6 +461,11 @@ export class LiveEntries {
   }
 
   /** The journal needs no hash, so it is computed only while a snapshot runs. */
+  #noteReplaced(old: EntryRef, nowMs: number): void {
+    const { entries } = this.store;
+    this.replacedTypeByte = old === 0 || entries.isExpired(old, nowMs) ? -1 : entries.typeByte(old);
+  }
+
   #hashForSnapshot(ref: EntryRef): number {
     return this.epochs.isRunning ? this.hashOf(ref) : 0;
   }

@@ -43,9 +43,9 @@ export interface KeyObserver {
   keyMade(buffer: Uint8Array, start: number, end: number): void;
   /** An expired key is removed. */
   keyExpired(buffer: Uint8Array, start: number, end: number): void;
-  /** An expired hash field, whose name is given, is removed. */
-  fieldExpired?(buffer: Uint8Array, start: number, end: number): void;
-  /** A lookup skipped expired data that is not yet removed. `fields` is the number of hash fields, or 0 for the whole key. */
+  /** An expired field or member, whose name is given, is removed. */
+  elementExpired?(buffer: Uint8Array, start: number, end: number): void;
+  /** A lookup skipped expired data that is not yet removed. `fields` is the number of fields or members, or 0 for the whole key. */
   keyOverdue(buffer: Uint8Array, start: number, end: number, fields: number): void;
 }
 
@@ -68,4 +68,10 @@ export interface EntryMeter {
   /** A renamed entry takes its pages along. */
   carryPages?(from: EntryRef, to: EntryRef): void;
   cleared?(): void;
+}
+
+/** Marks that belong to a key's name. They outlast a new value, and end with the key. */
+export interface KeyMarks {
+  has(ref: EntryRef): boolean;
+  set(ref: EntryRef, isMarked: boolean): void;
 }

@@ -96,15 +96,17 @@ export class TreeWatchers {
 export const PAGE_TYPE_BYTE = 0x0f;
 
 export const BOOKS = 0;
-/** Each database has a reserved page for the root of its tree of field expiries (values/hash/field-deadlines.ts). */
-const FIRST_CALENDAR_PAGE: number = 2 ** 48 - 1;
+/** The lists of keys that each database has (database-trees.ts). Their roots are in the pages with the highest numbers. */
+export const KeyList = { Calendar: 0, Blessed: 1 } as const;
+export type KeyList = (typeof KeyList)[keyof typeof KeyList];
+const LAST_PAGE: number = 2 ** 48 - 1;
 
-export function calendarPage(database: number): number {
-  return FIRST_CALENDAR_PAGE - database;
+export function reservedPage(list: KeyList, database: number): number {
+  return LAST_PAGE - list * PARTITIONS - database;
 }
 
-export function isCalendarPage(id: number): boolean {
-  return id > FIRST_CALENDAR_PAGE - PARTITIONS;
+export function isReservedPage(id: number): boolean {
+  return id >= reservedPage(KeyList.Blessed, PARTITIONS - 1);
 }
 
 /** The size of a deleted tree's record in the metadata page. */
@@ -308,7 +310,7 @@ export class Pages {
     const hasNumber = old !== 0 && entries.valueLength(old) >= PAGE_ID_BYTES;
     // The next number must not fall, because vector sets are identified by former page numbers.
     let nextId = hasNumber ? readPageId(entries.valueBuffer(old), entries.valueStart(old)) : 1;
-    for (const id of ids) nextId = Math.max(nextId, id + 1);
+    for (const id of ids) if (!isReservedPage(id)) nextId = Math.max(nextId, id + 1);
     const others: EntryRef[] = [];
     index.forEach((ref) => {
       if (!ids.has(this.idOf(ref))) others.push(ref);

@@ -49,7 +49,9 @@ export class LargeValues {
     const typeByte = live.store.entries.typeByte(ref);
     if ((typeByte & HAS_PAGES) === 0) return new BytesExport(live, options);
     const { layout } = pagedValueOf(this.#collections, typeByte);
-    return new TreesExport(this.#entries, typeByte & TYPE_MASK, layout, options);
+    const type = typeByte & TYPE_MASK;
+    const trees = UnfinishedTrees.travelling(layout, type, this.#collections.deadlines.areIn(ref));
+    return new TreesExport(this.#entries, type, trees, options);
   }
 
   /**
@@ -64,7 +66,7 @@ export class LargeValues {
       if (step.kind === StepKind.BeginBytes) {
         ref = this.#entries.make(key, UNFINISHED_BYTES, 0, nowMs);
       } else if (step.kind === StepKind.BeginTrees) {
-        ref = this.#beginTrees(key, step.first, nowMs);
+        ref = this.#beginTrees(key, step, nowMs);
       } else if (ref === 0) {
         return "missing";
       } else if (live.store.entries.typeByte(ref) !== UNFINISHED_TREES) {
@@ -87,9 +89,10 @@ export class LargeValues {
     return isFinished ? "finished" : "unfinished";
   }
 
-  #beginTrees(key: ByteRange, type: number, nowMs: number): EntryRef {
-    const layout = this.#collections.unfinished.layoutOf(type);
-    demand(layout !== undefined, "a value has an unknown type");
+  #beginTrees(key: ByteRange, { first: type, second }: Step, nowMs: number): EntryRef {
+    const all = this.#collections.unfinished.layoutOf(type);
+    demand(all !== undefined, "a value has an unknown type");
+    const layout = UnfinishedTrees.travelling(all, type, second === 1);
     const ref = this.#entries.make(key, UNFINISHED_TREES, UnfinishedTrees.lengthOf(layout), nowMs);
     this.#entries.bytesOf(ref).fill(0)[0] = type;
     return ref;
@@ -239,7 +242,7 @@ class TreesImport {
     this.#entries.live.prepareWrite(ref);
     const value = this.#entries.bytesOf(ref);
     if (step.kind === StepKind.Part) return this.#addPart(ref, value, step);
-    const place = this.#unfinished.layoutOf(value[0])!.at(step.tree);
+    const place = this.#unfinished.layoutIn(value)!.at(step.tree);
     demand(place !== undefined, "a step names an unknown tree");
     return changeRoot(value, place, (root) => {
       if (step.innerTree === NO_INNER_TREE) return this.#change(place, root, step);

@@ -9,7 +9,7 @@ import type { WalkPosition, TreeWatcher } from "../pages/pages.ts";
 import { TreeCursor } from "../pages/tree-walk.ts";
 import { TreeRoot } from "../pages/tree-root.ts";
 import { rootIn, type CollectionEntries, type TreePlace } from "../values/collection-entries.ts";
-import { TYPE_MASK } from "../values/value-type.ts";
+import { TYPE_MASK, ValueType } from "../values/value-type.ts";
 import {
   encodeStep,
   NO_INNER_TREE,
@@ -20,6 +20,7 @@ import {
   type ExportOptions,
   type ValueExport,
 } from "./steps.ts";
+import { ENCODING_EXPIRING } from "../values/collection-entries.ts";
 
 /** Storing an element under its key takes about as long as storing this many plain bytes. */
 const KEYED_ELEMENT_COST_BYTES = 48;
@@ -63,11 +64,14 @@ export class TreesExport implements ValueExport {
     this.#trees = layout.map((place, tree) =>
       this.#newTree(place, { tree, innerTree: NO_INNER_TREE, parent: NO_BYTES }),
     );
-    this.#steps = [encodeStep(StepKind.BeginTrees, { first: type })];
+    // The second number says that a set comes with the trees of deadlines.
+    const second = Number(type === ValueType.Set && layout.length > 1);
+    this.#steps = [encodeStep(StepKind.BeginTrees, { first: type, second })];
   }
 
   suits(ref: EntryRef): boolean {
     const typeByte = this.#entries.live.store.entries.typeByte(ref);
+    if (typeByte >>> 4 === ENCODING_EXPIRING && this.#trees.length === 1) return false;
     return (typeByte & (HAS_PAGES | TYPE_MASK)) === (HAS_PAGES | this.#type);
   }
 

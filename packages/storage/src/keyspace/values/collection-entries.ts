@@ -16,6 +16,8 @@ import { TREE_ROOT_BYTES, TreeRoot } from "../pages/tree-root.ts";
 /** The encoding is the high nibble of an entry's type byte. Encodings from 8 upward keep the elements in pages, outside the entry. */
 export const ENCODING_PACKED = 1;
 export const ENCODING_PAGED = 8;
+/** A hash or set that also has the trees of deadlines (expiry/). */
+export const ENCODING_EXPIRING = 9;
 
 export class CollectionEntries {
   readonly live: LiveEntries;

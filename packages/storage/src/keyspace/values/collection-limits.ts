@@ -24,6 +24,9 @@ const DEFAULTS = {
   streamNodeBytesMax: 4096,
   /** Entries of a stream row, or 0 for no limit (stream-node-max-entries). */
   streamNodeEntriesMax: 100,
+  /** How long a new stream remembers idempotent IDs, and how many of each producer (stream-idmp-duration, stream-idmp-maxsize). */
+  idempotencySeconds: 100,
+  idempotentIdsMax: 100,
   /** Bytes of a sparse HyperLogLog (hll-sparse-max-bytes). */
   hllSparseBytesMax: 3000,
 };

@@ -2,8 +2,10 @@
  * The storage half of the value type registry: how the keyspace stores each type. The keyspace itself sizes, copies, frees, hashes and
  * saves the bytes of an entry and hashes and saves its pages. The other half is `engine/commands/value-types.ts` in the node package.
  */
+import { BlessedKeys } from "../blessed-keys.ts";
 import type { Journal } from "../journal.ts";
 import {
+  ENCODING_EXPIRING,
   ENCODING_PACKED,
   ENCODING_PAGED,
   type CollectionEntries,
@@ -21,7 +23,8 @@ import { VectorSets } from "./vector-set/vector-sets.ts";
 import { assertInvariant } from "../entries/errors.ts";
 import { compareBytes } from "../pages/byte-order.ts";
 import { countStrings, endAt, startAt } from "../pages/prefixed.ts";
-import { EXPIRING_HASH } from "./hash/hash-pages.ts";
+import { Deadlines } from "./expiry/deadlines.ts";
+import { Calendar } from "./expiry/element-deadlines.ts";
 import { INTEGER_ENCODINGS, widthOfEncoding, Int64, areIntegersInOrder } from "./set/set-reader.ts";
 import { PACKED_HEAD_BYTES } from "./list/list-elements.ts";
 import { SCORE_BYTES } from "./score-bytes.ts";
@@ -32,6 +35,8 @@ export class Collections {
   readonly sets: Sets;
   readonly sortedSets: SortedSets;
   readonly hashes: Hashes;
+  readonly deadlines: Deadlines;
+  readonly blessed: BlessedKeys;
   readonly streams: Streams;
   readonly sketches: Sketches;
   readonly vectorSets: VectorSets;
@@ -39,9 +44,12 @@ export class Collections {
 
   constructor(entries: CollectionEntries, journal: Journal) {
     this.lists = new Lists(entries);
-    this.sets = new Sets(entries);
+    const calendar = new Calendar(entries.live, entries.pages);
+    this.sets = new Sets(entries, calendar);
     this.sortedSets = new SortedSets(entries);
-    this.hashes = new Hashes(entries);
+    this.hashes = new Hashes(entries, calendar);
+    this.deadlines = new Deadlines(entries, this.hashes.paged, this.sets.paged);
+    this.blessed = new BlessedKeys(entries.live, entries.pages);
     this.streams = new Streams(entries);
     this.sketches = new Sketches(entries);
     this.vectorSets = new VectorSets(entries, journal);
@@ -89,7 +97,7 @@ const STORED_TYPES: Readonly<Record<ValueType, StoredType>> = {
     paged: ({ lists }) => lists.paged,
   },
   [ValueType.Set]: {
-    encodings: [ENCODING_PACKED, ...INTEGER_ENCODINGS, ENCODING_PAGED],
+    encodings: [ENCODING_PACKED, ...INTEGER_ENCODINGS, ENCODING_PAGED, ENCODING_EXPIRING],
     isWellPacked: isPackedSet,
     paged: ({ sets }) => sets.paged,
   },
@@ -99,7 +107,7 @@ const STORED_TYPES: Readonly<Record<ValueType, StoredType>> = {
     paged: ({ sortedSets }) => sortedSets.paged,
   },
   [ValueType.Hash]: {
-    encodings: [ENCODING_PACKED, ENCODING_PAGED, EXPIRING_HASH >>> 4],
+    encodings: [ENCODING_PACKED, ENCODING_PAGED, ENCODING_EXPIRING],
     isWellPacked: isPackedHash,
     paged: ({ hashes }) => hashes.paged,
   },

@@ -54,7 +54,7 @@ export class Strings {
     if (old === 0 || expires) {
       checkKeyLength(keyEnd - keyStart);
       live.announce(old, key, keyStart, keyEnd, nowMs);
-    }
+    } else live.replacedTypeByte = entries.typeByte(old);
     if (old !== 0) {
       live.epochs.preserve(store, old, hash);
       const sameShape = entries.typeByte(old) === STRING_TYPE_BYTE && expires === (expiry !== 0);

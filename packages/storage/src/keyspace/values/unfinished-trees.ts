@@ -51,6 +51,22 @@ export class UnfinishedTrees implements PagedValue {
     return this.#layouts.get(type);
   }
 
+  /** A set without deadlines travels with one tree, as it did in the releases that had no others. */
+  static travelling(
+    layout: readonly TreePlace[],
+    type: number,
+    hasDeadlines: boolean,
+  ): readonly TreePlace[] {
+    return type === ValueType.Set && !hasDeadlines ? layout.slice(0, 1) : layout;
+  }
+
+  /** The trees that this unfinished value has. */
+  layoutIn(value: Buffer): readonly TreePlace[] | undefined {
+    const layout = this.layoutOf(value[0]);
+    const isLong = layout !== undefined && value.length === UnfinishedTrees.lengthOf(layout);
+    return layout && UnfinishedTrees.travelling(layout, value[0], isLong);
+  }
+
   static lengthOf(layout: readonly TreePlace[]): number {
     return 1 + (1 + layout.length) * TREE_ROOT_BYTES;
   }
@@ -72,7 +88,7 @@ export class UnfinishedTrees implements PagedValue {
 
   check(ref: EntryRef): number {
     const value = this.#entries.bytesOf(ref);
-    const layout = this.layoutOf(value[0]);
+    const layout = this.layoutIn(value);
     if (layout === undefined || value.length !== UnfinishedTrees.lengthOf(layout)) {
       throw new KeyspaceError("TREE_BROKEN", "the entry of an unfinished value is cut");
     }
@@ -86,6 +102,6 @@ export class UnfinishedTrees implements PagedValue {
   }
 
   #placesIn(value: Buffer): readonly TreePlace[] {
-    return [this.parts, ...this.layoutOf(value[0])!];
+    return [this.parts, ...this.layoutIn(value)!];
   }
 }

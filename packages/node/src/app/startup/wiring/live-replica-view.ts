@@ -70,6 +70,10 @@ export function liveReplicaView(options: LiveReplicaViewOptions): LiveReplicaVie
       temporary: config().dataDir,
       coldLocation: () => replica.tiering?.tier.store.location,
     }),
+    awaitedKeyCount: () => {
+      const { waiting, changes } = replica.machine;
+      return new Set([...waiting.clients.keys(), ...(changes.reads?.keys() ?? [])]).size;
+    },
     access: replica.access,
     anchors: replica.anchors,
     leadership: replica.leadership,

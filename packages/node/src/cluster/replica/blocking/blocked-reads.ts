@@ -43,6 +43,10 @@ export class BlockedReads implements AwaitedReads {
     this.#replica = replica;
   }
 
+  keys(): Iterable<string> {
+    return this.#byKey.keys();
+  }
+
   /** Returns null if the read has replied at once. */
   run(
     command: ReadCommand,

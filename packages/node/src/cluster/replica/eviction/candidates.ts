@@ -60,6 +60,7 @@ export class Candidates {
     const found: Candidate[] = [];
     const rankOf = rankBy(policy, keyspace, nowMs);
     const visit = (ref: EntryRef): void => {
+      if (keyspace.blessed.has(ref)) return;
       const { key, database } = copyKey(keyspace, ref);
       found.push({ key, database, bytes: keyspace.entryBytes(ref), rank: rankOf(ref) });
     };

@@ -43,6 +43,7 @@ export class QuotaCandidates {
     const needsExpiry = isVolatileOnly(quota.policy);
     const visit = (ref: EntryRef): void => {
       if (quotas.ofEntry(ref) !== quota || (needsExpiry && keyspace.expireAtMs(ref) === 0)) return;
+      if (keyspace.blessed.has(ref)) return;
       const bytes = keyspace.entryBytes(ref, true);
       search.found.push({ ...copyKey(keyspace, ref), bytes, rank: rankOf(ref) });
     };

@@ -2,7 +2,7 @@
  * Active expiry. The leader finds expired keys and hashes with expired fields, and names them in a log entry. Every node removes those that
  * are still expired at the entry's time. Reads treat an expired key as absent even before that.
  */
-import { SWEPT_FIELDS_MAX, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
+import { SWEPT_ELEMENTS_MAX, type EntryRef, type KeyspaceApi } from "@ferrite/storage";
 import {
   BatchBuilder,
   BatchKind,
@@ -90,7 +90,7 @@ export class ExpiryCycle {
       found++;
       open.keys++;
       open.fields += fields;
-      if (open.keys === EXPIRY_KEYS_PER_CYCLE || open.fields >= SWEPT_FIELDS_MAX) seal();
+      if (open.keys === EXPIRY_KEYS_PER_CYCLE || open.fields >= SWEPT_ELEMENTS_MAX) seal();
     };
     const isKept =
       imports &&
@@ -110,8 +110,13 @@ export class ExpiryCycle {
       { limit: shares * EXPIRY_KEYS_PER_CYCLE, examineMax: shares * EXPIRY_EXAMINED_PER_CYCLE },
       (ref) => (isKept?.(ref) === true ? passed++ : name(ref)),
     );
-    const fields = keyspace.hashes.visitDue(logicalNowMs, shares * SWEPT_FIELDS_MAX, name, isKept);
-    const busyShares = Math.floor(Math.max(found / BUSY_SHARE_KEYS, fields / SWEPT_FIELDS_MAX));
+    const fields = keyspace.deadlines.visitDue(
+      logicalNowMs,
+      shares * SWEPT_ELEMENTS_MAX,
+      name,
+      isKept,
+    );
+    const busyShares = Math.floor(Math.max(found / BUSY_SHARE_KEYS, fields / SWEPT_ELEMENTS_MAX));
     const passingShares = Math.floor(passed / BUSY_SHARE_KEYS);
     this.#backlogShares = Math.max(1, 2 * Math.min(busyShares + passingShares, shares));
     const hasMore = busyShares > 0 || keyspace.hasWaste;
@@ -129,7 +134,7 @@ export class ExpiryCycle {
 
 /** Whether there may be something to remove, now or later. */
 export function hasWork(keyspace: KeyspaceApi): boolean {
-  return keyspace.volatileSize > 0 || keyspace.hasWaste || keyspace.hashes.haveDeadlines;
+  return keyspace.volatileSize > 0 || keyspace.hasWaste || !keyspace.deadlines.isEmpty;
 }
 
 /** Active expiry of users. An entry without records removes all users that have expired at its time. */

@@ -7,6 +7,7 @@ import { checkDeadline, checkNew, RestoredValue } from "./restored-value.ts";
 import { wholeOf } from "../arguments/argument-range.ts";
 import { SEEK_NS } from "../costs.ts";
 import { MEMBER_BYTES } from "../combination-costs.ts";
+import { deadlineNs } from "../element-expiry/element-kind.ts";
 
 /** Stores the collected members as one type. */
 interface CollectionBuilder {
@@ -35,13 +36,15 @@ export class BuiltValue extends RestoredValue {
     this.#builder = {
       build: () => this.keyspace.sets.build(this.key, this.#members, this.nowMs),
       begin: () => super.set(),
-      add: (member) => this.putMember(member),
+      add: (member) => this.putMember(member, member.score),
     };
   }
 
-  override member(member: Buffer): void {
+  override member(member: Buffer, expireAtMs: number): void {
     this.budget?.require(SEEK_NS / 2, MEMBER_BYTES + 3 * member.length);
-    checkNew(this.#members.add(wholeOf(member)));
+    if (expireAtMs !== 0) this.budget?.require(deadlineNs(this.key.end - this.key.start), 0);
+    checkDeadline(expireAtMs);
+    checkNew(this.#members.add(wholeOf(member), expireAtMs));
   }
 
   override sortedSet(): void {

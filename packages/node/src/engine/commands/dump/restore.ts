@@ -4,7 +4,7 @@ import { payloadContent } from "../../rdb/payload.ts";
 import { unpackedLengthMax } from "../../rdb/lzf.ts";
 import { readValue } from "../../rdb/value-reader.ts";
 import type { Argv } from "../../resp/argv.ts";
-import { keyAt, write } from "../builders.ts";
+import { keyAt, write, type SharedFacts } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
 import { NOT_AN_INTEGER, SYNTAX_ERROR } from "../error-texts.ts";
@@ -17,9 +17,10 @@ import { isReadableAt } from "./payload-version.ts";
 import { READ_NS, unpackingCharge } from "../costs.ts";
 import { type Estimate, OverBudget } from "../views/budget-view.ts";
 import { hasRedis88Payloads } from "../../replay/level-rules.ts";
+import { LEVEL_0_5 } from "../../feature-level.ts";
 
-export const restore: WriteCommand = write("restore", "generic", {
-  summary: "Creates a key from a value serialized by DUMP",
+const FACTS = {
+  group: "generic",
   complexity:
     "O(1) to make the key and O(N*M) to unpack N elements of M bytes on average; O(N*M*log(N)) for a sorted set",
   since: "2.6.0",
@@ -36,8 +37,25 @@ export const restore: WriteCommand = write("restore", "generic", {
   ],
   grows: { lengthOf: restoredBytes },
   cost: restoreCost,
+} satisfies SharedFacts;
+
+export const restore: WriteCommand = write("restore", FACTS, {
+  summary: "Creates a key from a value serialized by DUMP",
   run: runRestore,
 });
+
+export const restoreAsking: WriteCommand = write(
+  "restore-asking",
+  { ...FACTS, group: "server" },
+  {
+    summary: "RESTORE, as MIGRATE sends it from a node of a Redis Cluster",
+    since: "3.0.0",
+    needsLevel: LEVEL_0_5,
+    flags: ["denyoom", "asking"],
+    docFlags: ["syscmd"],
+    run: runRestore,
+  },
+);
 
 const FREQUENCY_MAX = 255;
 const STRING_TYPE = 0;

@@ -34,7 +34,7 @@ import type { BudgetView } from "../views/budget-view.ts";
 import { READ_NS, SEEK_NS, WALK_NS } from "../costs.ts";
 import { wholeOf } from "../arguments/argument-range.ts";
 
-/** The exclusive upper limit for a hash field's expiry. */
+/** The exclusive upper limit for the expiry of a field or member. */
 const DEADLINE_END_MS = 2 ** 48;
 
 /** The charge for each consumer group, consumer, pending entry and vector. */
@@ -133,8 +133,9 @@ export class RestoredValue implements ValueVisitor {
     this.keyspace.sets.edit(this.key, 0, this.nowMs);
   }
 
-  member(member: Buffer): void {
-    this.putMember(wholeOf(member));
+  member(member: Buffer, expireAtMs: number): void {
+    checkDeadline(expireAtMs);
+    this.putMember(wholeOf(member), expireAtMs);
   }
 
   sortedSet(): void {
@@ -255,8 +256,9 @@ export class RestoredValue implements ValueVisitor {
     this.#parts = 1;
   }
 
-  protected putMember(member: ByteRange): void {
+  protected putMember(member: ByteRange, expireAtMs: number): void {
     this.#add(this.keyspace.sets.add(member));
+    this.keyspace.sets.setDeadline(member, expireAtMs);
   }
 
   protected putScored({ buffer, start, end }: ByteRange, score: number): void {
@@ -282,5 +284,5 @@ export function checkNew(isNew: boolean): void {
 }
 
 export function checkDeadline(expireAtMs: number): void {
-  if (expireAtMs >= DEADLINE_END_MS) throw new RdbValueError("a field expires too late");
+  if (expireAtMs >= DEADLINE_END_MS) throw new RdbValueError("an element expires too late");
 }

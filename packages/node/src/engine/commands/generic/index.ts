@@ -5,3 +5,4 @@ export * from "./expiry-commands.ts";
 export * from "./scan-commands.ts";
 export { object } from "./object.ts";
 export * from "./sort.ts";
+export { bless } from "./bless.ts";

@@ -6,7 +6,6 @@ import {
   scoreWord,
   sortByWords,
   type EntryRef,
-  type KeyspaceApi,
   type WordOrder,
 } from "@ferrite/storage";
 import { ByteStrings } from "../algorithms/byte-strings.ts";
@@ -160,7 +159,7 @@ export function sortElements(context: KeyContext, write: WriteContext | null): v
   const ref = findKeyToRead(context, 1);
   if (ref !== 0 && !isSortable(keyspace.type(ref))) return reply.error(WRONG_TYPE);
   const isSet = ref !== 0 && keyspace.type(ref) === ValueType.Set;
-  const elements = readSortInput(keyspace, ref);
+  const elements = readSortInput(context, ref);
   if (options.by !== null) chargeColdKeys(context, [options.by], elements, null);
   const sorted = inSortOrder(context, elements, options, isSet);
   if (typeof sorted === "string") return reply.error(sorted);
@@ -256,7 +255,7 @@ function isSortable(type: ValueType): boolean {
 }
 
 /** Copies all elements in storage order. `ref` is 0 for a missing key. */
-function readSortInput(keyspace: KeyspaceApi, ref: EntryRef): ByteStrings {
+function readSortInput({ keyspace, nowMs }: KeyContext, ref: EntryRef): ByteStrings {
   if (ref === 0) return new ByteStrings();
   const { lists, sets, sortedSets } = keyspace;
   const type = keyspace.type(ref);
@@ -267,7 +266,8 @@ function readSortInput(keyspace: KeyspaceApi, ref: EntryRef): ByteStrings {
       bulkRange: (bytes, start, end) => elements.add(bytes, start, end),
     });
   } else if (type === ValueType.Set) {
-    for (const set = sets.open(ref); set.next();) elements.add(set.buffer, set.start, set.end);
+    for (const set = sets.open(ref, nowMs); set.next();)
+      elements.add(set.buffer, set.start, set.end);
   } else {
     const walk = sortedSets.walk(ref, 0, count, false);
     while (walk.next()) elements.add(walk.buffer, walk.start, walk.end);

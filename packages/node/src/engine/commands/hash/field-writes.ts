@@ -9,8 +9,9 @@ import { KeyEvent } from "../key-event.ts";
 import { reportElementRemoval } from "../removal-events.ts";
 import { EXTENDED_ZERO, readExtended } from "../string/extended-float-text.ts";
 import { addExtended, formatHuman, isInfinite } from "../string/extended-float.ts";
-import { FIELDS, readNamedFields } from "./named-fields.ts";
-import { openHashToWrite, replyValueOf } from "./open-hash.ts";
+import { noteElement } from "../element-expiry/element-kind.ts";
+import { elementsSyntax, readNamed } from "../element-expiry/named-elements.ts";
+import { HASH_FIELDS, notePairs, openHashToWrite, replyValueOf } from "./open-hash.ts";
 
 const FIELD_WRITE = {
   group: "hash",
@@ -53,6 +54,7 @@ export const hsetnx: WriteCommand = write("hsetnx", FIELD_WRITE, {
     const { hashes } = keyspace;
     if (hashes.find(argv.buffer, argv.starts[2], argv.ends[2])) return reply.integer(0);
     hashes.put(field.set(argv, 2), value.set(argv, 3));
+    noteElement(context, 2);
     context.changed(1, KeyEvent.Hash, "hset");
     reply.integer(1);
   },
@@ -75,7 +77,9 @@ export const hdel: WriteCommand = write("hdel", "hash", {
     const { argv, keyspace, reply } = context;
     let removed = 0;
     for (let index = 2; index < argv.count; index++) {
-      if (keyspace.hashes.delete(argv.buffer, argv.starts[index], argv.ends[index])) removed++;
+      if (!keyspace.hashes.delete(argv.buffer, argv.starts[index], argv.ends[index])) continue;
+      noteElement(context, index);
+      removed++;
     }
     if (removed > 0)
       reportElementRemoval(context, 1, KeyEvent.Hash, "hdel", keyspace.hashes.isMissing);
@@ -89,18 +93,20 @@ export const hgetdel: WriteCommand = write("hgetdel", "hash", {
   since: "8.0.0",
   flags: ["fast"],
   keySpecs: [keyAt(1, "RW", "access", "delete")],
-  syntax: `key ${FIELDS}`,
+  syntax: `key ${elementsSyntax(HASH_FIELDS)}`,
   cost: costPerArgument(2 * SEEK_NS),
   run(context) {
     if (!openHashToWrite(context)) return;
     const { argv, keyspace, reply } = context;
-    const first = readNamedFields(context)?.start;
+    const first = readNamed(context, HASH_FIELDS)?.start;
     if (first === undefined) return;
     reply.array(argv.count - first);
     let removed = 0;
     for (let index = first; index < argv.count; index++) {
       replyValueOf(context, index);
-      if (keyspace.hashes.delete(argv.buffer, argv.starts[index], argv.ends[index])) removed++;
+      if (!keyspace.hashes.delete(argv.buffer, argv.starts[index], argv.ends[index])) continue;
+      noteElement(context, index);
+      removed++;
     }
     if (removed > 0)
       reportElementRemoval(context, 1, KeyEvent.Hash, "hdel", keyspace.hashes.isMissing);
@@ -123,6 +129,7 @@ export const hincrby: WriteCommand = write("hincrby", FIELD_WRITE, {
     const sum = add(old, by);
     if (sum === null) return reply.error("ERR increment or decrement would overflow");
     hashes.put(field.set(argv, 2), integerRange(sum), true);
+    noteElement(context, 2);
     context.changed(1, KeyEvent.Hash, "hincrby");
     reply.integer(sum);
   },
@@ -157,6 +164,7 @@ export const hincrbyfloat: WriteCommand = write("hincrbyfloat", "hash", {
       return reply.error("ERR increment would produce NaN or Infinity");
     const text = formatHuman(sum);
     hashes.put(field.set(argv, 2), textRange(text), true);
+    noteElement(context, 2);
     context.changed(1, KeyEvent.Hash, "hincrbyfloat");
     reply.bulkText(text);
   },
@@ -172,6 +180,7 @@ function setFields(context: WriteContext, commandName: string): number | null {
   for (let index = 2 + 2 * added; index < argv.count; index += 2) {
     if (keyspace.hashes.put(field.set(argv, index), value.set(argv, index + 1))) added++;
   }
+  notePairs(context, 2, argv.count);
   context.changed(1, KeyEvent.Hash, "hset");
   return added;
 }

@@ -2,16 +2,10 @@
 import { ValueType } from "@ferrite/storage";
 import { ArgumentRange } from "../arguments/argument-range.ts";
 import type { KeyContext, WriteContext } from "../command.ts";
-import { SEEK_NS } from "../costs.ts";
-import { chargesNames } from "../../replay/level-rules.ts";
+import { chargeDeadlines, type ElementKind } from "../element-expiry/element-kind.ts";
 import { KeyEvent } from "../key-event.ts";
 import { findOfType, findOfTypeToRead, OTHER_TYPE } from "../lookup.ts";
 import { reportElementRemoval } from "../removal-events.ts";
-
-/** The work of removing one field's deadline. The commands that set deadlines declare it in their cost. */
-const DEADLINE_NS = 5 * SEEK_NS;
-const NAME_BYTE_NS = 6;
-const NAME_COPIES = 4;
 
 const key = new ArgumentRange();
 
@@ -27,18 +21,33 @@ export function openHashToRead(context: KeyContext): boolean {
 export function openHashToWrite(context: WriteContext, setsDeadlines = false): boolean {
   const ref = findOfType(context, 1, ValueType.Hash);
   if (ref === OTHER_TYPE) return false;
-  const { hashes } = context.keyspace;
-  if (setsDeadlines || hashes.hasDeadlines(ref)) chargeDeadlines(context, setsDeadlines);
-  const expired = hashes.edit(key.set(context.argv, 1), ref, context.nowMs);
-  if (expired > 0) reportElementRemoval(context, 1, KeyEvent.Hash, "hexpired", hashes.isMissing);
+  const { hashes, deadlines } = context.keyspace;
+  if (setsDeadlines || deadlines.areIn(ref))
+    chargeDeadlines(context, 1, context.argv.count - 2, setsDeadlines);
+  if (hashes.edit(key.set(context.argv, 1), ref, context.nowMs))
+    reportElementRemoval(context, 1, KeyEvent.Hash, "hexpired", hashes.isMissing);
   return true;
 }
 
-/** Any field may be the one that expires first, and the hash then gets another place in the index of deadlines, which holds its name. */
-function chargeDeadlines({ argv, budget, featureLevel }: WriteContext, isDeclared: boolean): void {
-  if (!chargesNames(featureLevel)) return;
-  const nsEach = (isDeclared ? 0 : DEADLINE_NS) + argv.length(1) * NAME_BYTE_NS;
-  budget?.require((argv.count - 2) * nsEach, argv.length(1) * NAME_COPIES);
+export const HASH_FIELDS: ElementKind = {
+  facts: { group: "hash", since: "7.4.0" },
+  letter: "h",
+  noun: "field",
+  keyword: "FIELDS",
+  events: KeyEvent.Hash,
+  removalEvent: "hdel",
+  openToRead: (context) => (openHashToRead(context) ? context.keyspace.hashes : null),
+  openToWrite: (context) => (openHashToWrite(context, true) ? context.keyspace.hashes : null),
+};
+
+/** `noteElement` for the fields of the pairs in the arguments `[first, end)`. */
+export function notePairs(
+  { argv, changedElements }: WriteContext,
+  first: number,
+  end: number,
+): void {
+  if (!changedElements) return;
+  for (let index = first; index < end; index += 2) changedElements.push(argv.latin1(index));
 }
 
 /** Replies with the value of the field at argument `index`, or null. */

@@ -4,3 +4,4 @@ export * from "./pop-commands.ts";
 export * from "./read-commands.ts";
 export * from "./edit-commands.ts";
 export * from "./push-commands.ts";
+export * from "./move-many-commands.ts";

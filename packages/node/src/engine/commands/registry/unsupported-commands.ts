@@ -1,8 +1,8 @@
 /**
- * The commands and options of Redis 8.8 and Valkey 9 that Ferrite does not support, with the reason. ACL rules may name
+ * The commands and options of Redis 8.12 and Valkey 9 that Ferrite does not support, with the reason. ACL rules may name
  * the commands, so that users and ACL files from those servers keep their meaning.
  */
-import { LEVEL_0_4 } from "../../feature-level.ts";
+import { LEVEL_0_4, LEVEL_0_5 } from "../../feature-level.ts";
 import type { CommandGroup } from "../command.ts";
 
 /** `needsLevel` is the feature level from which ACL rules may name the command. */
@@ -20,6 +20,7 @@ const OTHER_MEMBERS = "members are changed by `FERRITE.MEMBER`, and leaders by `
 const OTHER_WAY = "`ferrite export` and `ferrite import` take keys from one server to another";
 const OTHER_FAILOVER = "`FAILOVER` hands leadership over";
 const GOSSIP = "`FERRITE.GOSSIP` tells who reaches whom";
+const NO_COMPRESSED_BITMAPS = "bitmaps are plain strings here";
 const NO_ARRAYS = "Ferrite has no arrays; use a list or a hash";
 
 function recent(names: string, categories: string, reason: string): readonly UnsupportedCommand[] {
@@ -36,16 +37,16 @@ export const UNSUPPORTED_BY_GROUP: Readonly<
     ...recent("ardel arinsert armset arseek arset", "write fast", NO_ARRAYS),
     ...recent("ardelrange arring", "write slow", NO_ARRAYS),
   ],
-  stream: recent(
-    "xidmprecord",
-    "write stream fast",
-    "only Redis replicates with it; use `XADD IDMP`",
-  ),
+  bitmap: [
+    ["bitconvert", "write bitmap slow", NO_COMPRESSED_BITMAPS, LEVEL_0_5],
+    ["bitroarop", "write bitmap slow", NO_COMPRESSED_BITMAPS, LEVEL_0_5],
+    ["bitrangeintarray", "read bitmap slow", NO_COMPRESSED_BITMAPS, LEVEL_0_5],
+  ],
   connection: recent("client|import-source", "slow connection", OTHER_WAY),
   server: [
     ...recent("commandlog", "admin slow dangerous", "`SLOWLOG` lists slow commands"),
     ...recent("trimslots", "keyspace write slow dangerous", OTHER_RESHARDING),
-    ["restore-asking", "keyspace write slow dangerous", OTHER_RESHARDING],
+    ["backup", "admin slow dangerous", "use `ferrite backup`", LEVEL_0_5],
   ],
   cluster: [
     ...recent("clusterscan", "keyspace read slow", "send `SCAN` to each shard"),

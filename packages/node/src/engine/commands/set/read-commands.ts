@@ -72,7 +72,7 @@ export const sscan: ReadCommand = read("sscan", "set", {
   complexity: "O(1) per call, O(N) for the whole set",
   run(context) {
     scanCollection(context, ValueType.Set, (ref, { cursor, count }, add) => {
-      const set = context.keyspace.sets.open(ref);
+      const set = context.keyspace.sets.open(ref, context.nowMs);
       return set.scan(cursor, count, () => add(set.buffer, set.start, set.end));
     });
   },

@@ -8,10 +8,11 @@ import { popCost, SEEK_NS, seekCost } from "../costs.ts";
 import { SYNTAX_ERROR } from "../error-texts.ts";
 import { FIRST_MEMBERS_MIN, firstMembers } from "../first-members.ts";
 import { KeyEvent } from "../key-event.ts";
-import { findOfType, OTHER_TYPE } from "../lookup.ts";
+import { findKey, findOfType, OTHER_TYPE } from "../lookup.ts";
 import { drawRanks, randomRank } from "../random-ranks.ts";
 import { reportElementRemoval } from "../removal-events.ts";
-import { openSetToWrite, replyMembers } from "./open-set.ts";
+import { editSet, openSetToPop, openSetToWrite, replyMembers } from "./open-set.ts";
+import { chargeDeadlines } from "../element-expiry/element-kind.ts";
 
 const SET = { group: "set", since: "1.0.0" } as const;
 
@@ -24,7 +25,7 @@ export const sadd: WriteCommand = write("sadd", SET, {
   history: [["2.4.0", "Accepts multiple members."]],
   cost: seekCost,
   run(context) {
-    if (!openSetToWrite(context, 1)) return;
+    if (!openSetToWrite(context)) return;
     const { argv, keyspace, reply } = context;
     let added = 0;
     if (keyspace.sets.isMissing && argv.count - 2 >= FIRST_MEMBERS_MIN) {
@@ -50,7 +51,7 @@ export const srem: WriteCommand = write("srem", SET, {
   history: [["2.4.0", "Accepts multiple members."]],
   cost: seekCost,
   run(context) {
-    if (!openSetToWrite(context, 1)) return;
+    if (!openSetToWrite(context)) return;
     const { argv, keyspace, reply } = context;
     let removed = 0;
     for (let index = 2; index < argv.count; index++) {
@@ -74,7 +75,7 @@ export const spop: WriteCommand = write("spop", SET, {
   run(context) {
     const { argv, reply } = context;
     if (argv.count > 2) return popSeveral(context);
-    const set = openSetToWrite(context, 1);
+    const set = openSetToPop(context, 1);
     if (set === null) return;
     const { length } = set;
     if (length === 0) return reply.nullBulk();
@@ -105,7 +106,7 @@ function popSeveral(context: WriteContext): void {
   const wanted = parseInteger(argv.buffer, argv.starts[2], argv.ends[2]);
   if (wanted === null || wanted < 0)
     return reply.error("ERR value is out of range, must be positive");
-  const set = openSetToWrite(context, 1);
+  const set = openSetToPop(context, Number(wanted));
   if (set === null) return;
   const { length } = set;
   const count = Math.min(Number(wanted), length);
@@ -134,24 +135,26 @@ export const smove: WriteCommand = write("smove", SET, {
   cost: seekCost,
   run(context) {
     const { argv, keyspace, nowMs, reply } = context;
-    const { sets } = keyspace;
+    const { sets, deadlines } = keyspace;
     const from = findOfType(context, 1, ValueType.Set);
     if (from === 0) reply.integer(0);
     if (from === 0 || from === OTHER_TYPE) return;
     const to = findOfType(context, 2, ValueType.Set);
     if (to === OTHER_TYPE) return;
-    if (from === to)
-      return reply.integer(sets.open(from).has(argv.buffer, argv.starts[3], argv.ends[3]) ? 1 : 0);
-    sets.edit(source.set(argv, 1), from, nowMs);
-    if (!sets.delete(argv.buffer, argv.starts[3], argv.ends[3])) return reply.integer(0);
+    const { buffer, start, end } = member.set(argv, 3);
+    if (from === to) return reply.integer(Number(sets.open(from, nowMs).has(buffer, start, end)));
+    const isExpiring = deadlines.areIn(from);
+    if (isExpiring) for (const index of [1, 2]) chargeDeadlines(context, index, 1);
+    editSet(context, 1, from);
+    const deadlineMs = isExpiring && sets.find(buffer, start, end) ? sets.deadlineMs : 0;
+    if (!sets.delete(buffer, start, end)) return reply.integer(0);
     reportElementRemoval(context, 1, KeyEvent.Set, "srem", sets.isMissing);
     // The removal may have moved the destination's entry, so look it up again.
-    const { buffer, start, end } = destination.set(argv, 2);
-    sets.edit(destination, keyspace.find(buffer, start, end, nowMs), nowMs);
-    if (sets.add(member.set(argv, 3))) context.changed(2, KeyEvent.Set, "sadd");
+    editSet(context, 2, findKey(context, 2));
+    if (sets.add(member)) {
+      sets.setDeadline(member, deadlineMs);
+      context.changed(2, KeyEvent.Set, "sadd");
+    }
     reply.integer(1);
   },
 });
-
-const source = new ArgumentRange();
-const destination = new ArgumentRange();

@@ -279,3 +279,10 @@ function addTrim(
   const entryNs = ENTRY_NS + addRow(estimate, head.firstId) * READ_NS;
   estimate.work((1 + examined) * (entryNs + head.groups.count * groupNs));
 }
+
+export const idempotentRecordCost: Cost = (estimate) => {
+  const { argv } = estimate;
+  estimate.work(IDEMPOTENT_ID_NS);
+  estimate.store(IDEMPOTENT_ID_BYTES + 2 * argv.length(2) + argv.length(3));
+  if (openStream(estimate, 1) && readBound(estimate, 4, from)) addRow(estimate, from);
+};

@@ -31,6 +31,10 @@ interface Claimed {
 
 const start = new StreamId();
 
+function takesMore({ most, allowance }: ReadOptions, ids: IdList): boolean {
+  return ids.count < most && allowance?.isSpent !== true;
+}
+
 /** Delivers new entries to a consumer of the open group. Returns null if there are none. */
 export function deliverNew(
   context: WriteContext,
@@ -45,8 +49,10 @@ export function deliverNew(
   if (!range.next()) return null;
   const first = range.place;
   const ids = new IdList();
-  do ids.add(range.entry.id);
-  while (ids.count < options.most && range.next());
+  do {
+    ids.add(range.entry.id);
+    options.allowance?.take(range.entry);
+  } while (takesMore(options, ids) && range.next());
   touchConsumer(context, keyIndex, options.group + 1, !options.isAcknowledged);
   const target = { key: keyIndex, group: options.group };
   for (let place = 0; place < ids.count; place += 1) {
@@ -72,10 +78,12 @@ export function deliverAgain(
   touchConsumer(context, keyIndex, options.group + 1, false);
   const consumer = group.consumer.number;
   let isMore = from.increment();
-  while (isMore && ids.count < options.most && group.seekOwned(consumer, from)) {
+  while (isMore && takesMore(options, ids) && group.seekOwned(consumer, from)) {
     from.copyOf(group.pendingId);
     ids.add(from);
-    if (streams.has(from)) {
+    const isThere = streams.has(from);
+    options.allowance?.take(isThere ? streams.range.entry : null);
+    if (isThere) {
       const deliveries = oneMoreDelivery(context, group.pending.deliveries);
       deliver(context, { key: keyIndex, group: options.group }, from, context.nowMs, deliveries);
     }
@@ -112,9 +120,10 @@ function claimIdle(
   for (const index of [...idleTimes.keys()].toSorted(
     (one, other) => idleTimes[other] - idleTimes[one],
   )) {
-    if (ids.count === options.most) break;
+    if (!takesMore(options, ids)) break;
     const id = candidates.at(index);
     if (!streams.has(id)) continue;
+    options.allowance?.take(streams.range.entry);
     if (ids.count === 0) touchConsumer(context, keyIndex, options.group + 1);
     group.findPending(id);
     const { deliveries, reportedAtMs } = group.pending;
@@ -163,7 +172,10 @@ export function deliverAvailable(
   const { claimIdleMs } = options;
   const claimed = claimIdleMs === null ? null : claimIdle(context, options, keyIndex, claimIdleMs);
   const rest = claimed === null ? options : { ...options, most: options.most - claimed.ids.count };
-  const delivery = mayRead && rest.most > 0 ? deliverNew(context, rest, keyIndex) : null;
+  const delivery =
+    mayRead && rest.most > 0 && options.allowance?.isSpent !== true
+      ? deliverNew(context, rest, keyIndex)
+      : null;
   const nextIdleInMs = claimed?.nextIdleInMs ?? Infinity;
   if (claimed === null || claimed.ids.count === 0) return { delivery, nextIdleInMs };
   return {

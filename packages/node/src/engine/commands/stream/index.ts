@@ -10,3 +10,4 @@ export { xpending } from "./xpending.ts";
 export { xread } from "./xread.ts";
 export { xreadgroup } from "./xreadgroup.ts";
 export { xsetid } from "./xsetid.ts";
+export { xidmprecord } from "./xidmprecord.ts";

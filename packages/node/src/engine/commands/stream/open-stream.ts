@@ -46,3 +46,15 @@ function open({ keyspace }: KeyContext, ref: EntryRef): EntryRef {
   if (ref !== 0 && ref !== OTHER_TYPE) keyspace.streams.open(ref);
   return ref;
 }
+
+/** Creates and opens the stream at argument `index`. As in Redis, it keeps the limits on idempotent IDs that are now the default. */
+export function makeStream({ argv, keyspace, nowMs }: WriteContext, index: number): void {
+  const { streams, limits } = keyspace;
+  streams.make(new ArgumentRange().set(argv, index), nowMs);
+  const { durationSeconds, idsPerProducerMax } = streams.idempotentIds.summary();
+  if (
+    limits.idempotencySeconds !== durationSeconds ||
+    limits.idempotentIdsMax !== idsPerProducerMax
+  )
+    streams.idempotentIds.reset(limits.idempotencySeconds, limits.idempotentIdsMax);
+}

@@ -5,7 +5,12 @@ import { NOT_AN_INTEGER, refused, SYNTAX_ERROR } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
 import { millisecondsArgument } from "../timeout.ts";
 import { FEATURE_LEVEL_MAX } from "../../feature-level.ts";
-import { hasRedis8Options } from "../../replay/level-rules.ts";
+import { hasRedis812, hasRedis8Options } from "../../replay/level-rules.ts";
+import { ReadAllowance } from "./read-allowance.ts";
+
+/** No entry takes less of a reply, so MAXSIZE also bounds the estimated work. */
+const ENTRY_BYTES_MIN = 16;
+export const LIMITS_SYNTAX = "[MAXCOUNT maxcount:integer]@8.10.0 [MAXSIZE maxsize:integer]@8.10.0";
 
 export interface ReadOptions {
   /** The index of the first key. One ID per key follows the keys. */
@@ -20,6 +25,8 @@ export interface ReadOptions {
   readonly blockMs: number | null;
   /** Pending entries that have been idle for this long are claimed first; null without CLAIM. */
   readonly claimIdleMs: number | null;
+  /** Null without MAXCOUNT and MAXSIZE. */
+  readonly allowance: ReadAllowance | null;
 }
 
 /** Returns null after an error reply. */
@@ -67,7 +74,10 @@ export function parseReadOptions(
     isAcknowledged: false,
     blockMs: null,
     claimIdleMs: null,
+    allowance: null,
   };
+  let countMax = Infinity;
+  let bytesMax = Infinity;
 
   for (let index = 1; index < argv.count && options.keysFrom === 0; index += 1) {
     const left = argv.count - index - 1;
@@ -96,6 +106,14 @@ export function parseReadOptions(
       if (idleMs === null) return "ERR min-idle-time is not an integer or out of range";
       if (idleMs < 0) return "ERR min-idle-time must be a positive integer";
       options.claimIdleMs = Number(idleMs);
+    } else if (left > 0 && hasRedis812(featureLevel) && isLimit(argv, index)) {
+      const name = argv.latin1(index).toUpperCase();
+      index += 1;
+      const limit = parseInteger(argv.buffer, argv.starts[index], argv.ends[index]);
+      if (limit === null) return NOT_AN_INTEGER;
+      if (limit <= 0) return `ERR ${name} must be a positive integer`;
+      if (name === "MAXCOUNT") countMax = Number(limit);
+      else bytesMax = Number(limit);
     } else if (argv.isWord(index, "NOACK")) {
       if (!isGroup) return onlyInGroups("NOACK");
       options.isAcknowledged = true;
@@ -104,7 +122,17 @@ export function parseReadOptions(
     }
   }
   if (options.keysFrom === 0) return SYNTAX_ERROR;
+  if (countMax < Infinity || bytesMax < Infinity) {
+    if (options.most < Infinity && options.most > countMax)
+      return "ERR MAXCOUNT must be greater than or equal to COUNT";
+    options.most = Math.min(options.most, countMax, Math.ceil(bytesMax / ENTRY_BYTES_MIN));
+    options.allowance = new ReadAllowance(countMax, bytesMax);
+  }
   return isGroup && options.group === 0 ? "ERR Missing GROUP option for XREADGROUP" : options;
+}
+
+function isLimit(argv: Argv, index: number): boolean {
+  return argv.isWord(index, "MAXCOUNT") || argv.isWord(index, "MAXSIZE");
 }
 
 function onlyInGroups(option: string): string {

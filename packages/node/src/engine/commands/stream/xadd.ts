@@ -2,10 +2,9 @@ import { STREAM_ENTRY_BYTES_MAX } from "@ferrite/storage";
 import { keyAt, write } from "../builders.ts";
 import type { WriteCommand, WriteContext } from "../command.ts";
 import { KeyEvent } from "../key-event.ts";
-import { ArgumentRange } from "../arguments/argument-range.ts";
 import { OTHER_TYPE } from "../lookup.ts";
 import { wrongArityText } from "../registry/refusal.ts";
-import { openStream } from "./open-stream.ts";
+import { makeStream, openStream } from "./open-stream.ts";
 import { replyId } from "./stream-id-text.ts";
 import { TrimOptions, TRIM_ARGUMENTS } from "./trim-options.ts";
 import { trimCost } from "./costs.ts";
@@ -50,7 +49,7 @@ function runXadd(context: WriteContext): void {
   if (ref === OTHER_TYPE) return;
   if (ref === 0 && !options.makesStream) return reply.nullBulk();
   const { streams } = keyspace;
-  if (ref === 0) streams.make(new ArgumentRange().set(argv, 1), nowMs);
+  if (ref === 0) makeStream(context, 1);
   const message = options.producer === 0 ? null : idempotentIdOf(argv, options);
   if (
     message !== null &&

@@ -20,6 +20,7 @@ import { parseId, readEdge } from "./parse-stream-id.ts";
 import { touchConsumer } from "./group-changes.ts";
 import { NOT_AN_INTEGER, refused } from "../error-texts.ts";
 import { parseInteger } from "../arguments/integer.ts";
+import { makeStream } from "./open-stream.ts";
 
 const NO_KEY =
   "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use the MKSTREAM option to create an empty stream automatically.";
@@ -86,7 +87,7 @@ const xgroupCreate: WriteCommand = write("xgroup|create", FACTS, {
     "[ENTRIESREAD entriesread(entries-read):integer]",
   history: [["7.0.0", "Added the `ENTRIESREAD` option."]],
   run(context) {
-    const { argv, keyspace, nowMs, reply } = context;
+    const { argv, keyspace, reply } = context;
     const options = readGroupOptions(context, true);
     if (options === null) return;
     const ref = openStreamOfGroup(context, options.makesStream);
@@ -99,7 +100,7 @@ const xgroupCreate: WriteCommand = write("xgroup|create", FACTS, {
     } else if (ref === 0) id.toFirst();
     else id.copyOf(streams.head.lastId);
 
-    if (ref === 0) streams.make(new ArgumentRange().set(argv, 2), nowMs);
+    if (ref === 0) makeStream(context, 2);
     if (openGroup(context, streams.head.ref, 3))
       return reply.error("BUSYGROUP Consumer Group name already exists");
     const { record } = streams.group;

@@ -5,7 +5,7 @@ import { OTHER_TYPE } from "../lookup.ts";
 import { STREAM_QUEUE } from "../wait-queues.ts";
 import { openStream, openStreamToRead } from "./open-stream.ts";
 import { parseId } from "./parse-stream-id.ts";
-import { readOptions, readTimeoutMsOf, type ReadOptions } from "./read-options.ts";
+import { LIMITS_SYNTAX, readOptions, readTimeoutMsOf, type ReadOptions } from "./read-options.ts";
 import { replyForwards, replyKeys } from "./reply-entry.ts";
 import { streamReadCost } from "./costs.ts";
 import { hasRedis8Options } from "../../replay/level-rules.ts";
@@ -22,8 +22,14 @@ const last = new StreamId().toLast();
 // Serves a blocked XREAD. The reply contains only the stream that has grown.
 
 /** The request that reads the stream `key` after `id`. */
-function awaitedStream(key: Buffer, id: StreamId | typeof LAST_ENTRY, most: number): AwaitedRead {
+function awaitedStream(
+  key: Buffer,
+  id: StreamId | typeof LAST_ENTRY,
+  { most, allowance }: ReadOptions,
+): AwaitedRead {
   const count = most === Infinity ? [] : ["COUNT", String(most)];
+  if (allowance !== null && allowance.bytesMax < Infinity)
+    count.push("MAXSIZE", String(allowance.bytesMax));
   const text = id === LAST_ENTRY ? id : idText(id);
   const request = encodeRequest(["XREAD", ...count, "STREAMS", key, text]);
   return { key: key.toString("latin1"), request };
@@ -46,10 +52,25 @@ function serveBlockedRead(context: KeyContext): boolean {
     if (keyspace.streams.head.lastId.compare(from) <= 0) return false;
   }
   from.increment();
-  const count = keyspace.streams.range.count(from, last, options.most);
+  const count = countFrom(context, options, keyIndex);
   if (count === 0) return false;
   replyKeys(context, [{ keyIndex }], () => replyForwards(reply, keyspace, from, count));
   return true;
+}
+
+/** The number of entries of the open stream, from `from` on, that the request gets. */
+function countFrom(
+  { argv, keyspace }: KeyContext,
+  { most, allowance }: ReadOptions,
+  keyIndex: number,
+): number {
+  const { range } = keyspace.streams;
+  if (allowance === null) return range.count(from, last, most);
+  allowance.beginStream(argv.length(keyIndex));
+  let count = 0;
+  for (range.openForwards(from); count < most && !allowance.isSpent && range.next(); count++)
+    allowance.take(range.entry);
+  return count;
 }
 
 /** Sets `id` to the ID just before the last entry of the open stream. Returns false if the stream is empty. */
@@ -74,7 +95,7 @@ export const xread: ReadCommand = read("xread", "stream", {
       findKeys: { kind: "range", lastKey: -1, keyStep: 1, limit: 2 },
     },
   ],
-  syntax: "[COUNT count:integer] [BLOCK milliseconds:integer] STREAMS <streams: key... id...>",
+  syntax: `[COUNT count:integer] ${LIMITS_SYNTAX} [BLOCK milliseconds:integer] STREAMS <streams: key... id...>`,
   cost: streamReadCost,
   run(context) {
     const { keyspace, reply } = context;
@@ -88,7 +109,7 @@ export const xread: ReadCommand = read("xread", "stream", {
       if (ref === OTHER_TYPE || !readFrom(context, options, keyIndex, ref !== 0)) return;
       // `increment` fails at the maximum ID, which no entry can follow.
       const isMore = ref !== 0 && from.increment();
-      const count = isMore ? keyspace.streams.range.count(from, last, options.most) : 0;
+      const count = isMore ? countFrom(context, options, keyIndex) : 0;
       if (count > 0) found.push({ keyIndex, count });
     }
     if (found.length === 0 && options.blockMs !== null && context.line !== undefined) {
@@ -125,7 +146,7 @@ function awaitedStreams(context: KeyContext): readonly AwaitedRead[] {
     const keyIndex = options.keysFrom + place;
     readFrom(context, options, keyIndex, openStream(context, keyIndex) !== 0);
     const id = context.argv.isWord(keyIndex + options.streams, LAST_ENTRY) ? LAST_ENTRY : from;
-    return awaitedStream(context.argv.bytes(keyIndex), id, options.most);
+    return awaitedStream(context.argv.bytes(keyIndex), id, options);
   });
 }
 

@@ -12,7 +12,13 @@ import {
 } from "./group-delivery.ts";
 import { noGroup, openGroup, openStream, openStreamToRead, closeGroup } from "./open-stream.ts";
 import { parseId } from "./parse-stream-id.ts";
-import { portionOf, readOptions, readTimeoutMsOf, type ReadOptions } from "./read-options.ts";
+import {
+  LIMITS_SYNTAX,
+  portionOf,
+  readOptions,
+  readTimeoutMsOf,
+  type ReadOptions,
+} from "./read-options.ts";
 import { replyKeys } from "./reply-entry.ts";
 import { groupReadCost } from "./costs.ts";
 import { noteAttempt, touchConsumer } from "./group-changes.ts";
@@ -61,6 +67,7 @@ function serveConsumer(context: WriteContext, index: number): void {
     if (openStream(context, index) === OTHER_TYPE) return;
     return reply.error(`${noGroup(context, index, options.group)} in XREADGROUP with GROUP option`);
   }
+  options.allowance?.beginStream(context.argv.length(index));
   const delivery =
     options.claimIdleMs !== null && countReleased(context, 1) > 0
       ? deliverAvailable(context, options, index, true).delivery
@@ -89,7 +96,7 @@ export const xreadgroup: WriteCommand = write("xreadgroup", "stream", {
     },
   ],
   syntax:
-    "GROUP <group-block: group consumer> [COUNT count:integer] [BLOCK milliseconds:integer] " +
+    `GROUP <group-block: group consumer> [COUNT count:integer] ${LIMITS_SYNTAX} [BLOCK milliseconds:integer] ` +
     "[CLAIM min-idle-time:integer] [NOACK] STREAMS <streams: key... id...>",
   cost: groupReadCost,
   run: runXreadgroup,
@@ -124,6 +131,8 @@ function runXreadgroup(context: WriteContext): void {
   let nextIdleInMs = Infinity;
   for (let place = 0; place < options.streams; place += 1) {
     const keyIndex = options.keysFrom + place;
+    options.allowance?.beginStream(context.argv.length(keyIndex));
+    if (options.allowance?.isSpent === true) break;
     if (isOfSeveral) openGroup(context, openStream(context, keyIndex), options.group);
     if (!isNew(context, options, keyIndex)) {
       deliveries.push(deliverAgain(context, options, keyIndex, from));

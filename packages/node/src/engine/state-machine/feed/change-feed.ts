@@ -62,7 +62,7 @@ export class ChangeFeed implements EffectsView, Effects, Restorable {
   /** What the running command has reported. */
   #changes: KeyChange[] = [];
   #addsRequest = false;
-  #expiredFields: Buffer[] = [];
+  #expiredElements: Buffer[] = [];
 
   /** @throws RangeError if the record is malformed */
   constructor(record: FeedRecord, keyspace: Keyspace, libraries: LibrariesView) {
@@ -96,13 +96,19 @@ export class ChangeFeed implements EffectsView, Effects, Restorable {
   note(buffer: Uint8Array, start: number, end: number, event: string): void {
     const key = new Uint8Array(buffer.buffer, buffer.byteOffset + start, end - start);
     if (event === "expired" || event === "evicted") this.add(["UNLINK", key]);
-    else if (event === "hexpired") this.add(["HDEL", key, ...this.#expiredFields.splice(0)]);
-    else this.#changes.push({ key, event, database: this.#keyspace.database });
+    else if (event === "hexpired") this.add(["HDEL", key, ...this.#expiredElements.splice(0)]);
+    else {
+      // A member that is added again may have expired without being removed yet.
+      if (this.#expiredElements.length > 0 && (event === "sexpired" || event === "sadd"))
+        this.add(["SREM", key, ...this.#expiredElements.splice(0)]);
+      if (event !== "sexpired")
+        this.#changes.push({ key, event, database: this.#keyspace.database });
+    }
   }
 
-  /** An expired hash field is removed. The event `hexpired` follows, unless the hash is still being built. */
-  fieldExpired(buffer: Uint8Array, start: number, end: number): void {
-    this.#expiredFields.push(Buffer.from(buffer.subarray(start, end)));
+  /** An expired field or member is removed. An event follows, unless its collection is still being built. */
+  elementExpired(buffer: Uint8Array, start: number, end: number): void {
+    this.#expiredElements.push(Buffer.from(buffer.subarray(start, end)));
   }
 
   addRequest(): void {
@@ -220,7 +226,7 @@ export class ChangeFeed implements EffectsView, Effects, Restorable {
   #forgetCommand(): void {
     if (this.#changes.length > 0) this.#changes = [];
     this.#addsRequest = false;
-    this.#expiredFields.length = 0;
+    this.#expiredElements.length = 0;
   }
 }
 

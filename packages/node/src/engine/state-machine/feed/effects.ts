@@ -13,7 +13,7 @@ import { idempotentIdOf } from "../../commands/stream/xadd.ts";
 import { VALUE_TYPES } from "../../commands/value-types.ts";
 import type { EffectWord } from "../../commands/views/feed-view.ts";
 import { payloadFooter } from "../../rdb/payload.ts";
-import { ANY_REDIS, type FormReaders } from "../../rdb/file-writer.ts";
+import { ANY_REDIS, REDIS_8_12, type FormReaders } from "../../rdb/file-writer.ts";
 import { ValueOutput } from "../../rdb/value-output.ts";
 import { hasCompleteFeed } from "../../replay/level-rules.ts";
 import { encodeRequest } from "../../resp/multibulk.ts";
@@ -46,8 +46,7 @@ const SCORE_OPTIONS = ["NX", "XX", "GT", "LT", "CH", "INCR"];
 
 const NO_SERVER: FormReaders = {};
 const INDEX_CHANGE = /^ft\.(?:create|alter|drop|alias)/;
-/** A replica that lacks the command, or still remembers the ID, must not fail the transaction that has the entry. */
-const RECORD_IDEMPOTENT_ID = "redis.pcall('XIDMPRECORD', KEYS[1], unpack(ARGV))";
+const OPTIONAL_COMMAND = "redis.pcall(unpack(ARGV))";
 
 /** The commands that not every server has. */
 const RESTRICTIONS: ReadonlyMap<string, readonly [nouns: string, readers: FormReaders]> = new Map([
@@ -55,6 +54,8 @@ const RESTRICTIONS: ReadonlyMap<string, readonly [nouns: string, readers: FormRe
   ["xdelex", ["XDELEX commands", { redis: 802 }]],
   ["xcfgset", ["XCFGSET commands", { redis: 806 }]],
   ["xnack", ["XNACK commands", { redis: 808 }]],
+  ["xidmprecord", ["the idempotent IDs of streams", { redis: 806 }]],
+  ["bless|set", ["the protection of keys from eviction (BLESS)", REDIS_8_12]],
 ]);
 
 const asRequested: Rule = (effects, { argv }) => effects.add(wordsOf(argv, 0));
@@ -110,7 +111,11 @@ const addNewValues: Rule = (effects, context, changes) => {
     const ref = keyspace.find(key, 0, key.length, nowMs);
     if (ref === 0) effects.add(["UNLINK", key]);
     else if (event === "expire" || event === "persist") addExpiry(effects, context, key, ref);
-    else addValue(effects, context, change, ref);
+    else {
+      addValue(effects, context, change, ref);
+      // Unlike SET, RESTORE ends the mark.
+      if (keyspace.blessed.has(ref)) addOptional(effects, key, ["BLESS", "SET", key, "NO-EVICT"]);
+    }
   }
 };
 
@@ -140,6 +145,7 @@ function addValue(
     return;
   }
   if (type === ValueType.Hash) return addHash(effects, context, key, ref);
+  if (keyspace.deadlines.areIn(ref)) return addExpiringSet(effects, context, key, ref);
   const { rdb, nouns } = VALUE_TYPES[type];
   if (isLeftOut(effects, type) && event !== "restore" && !hasCompleteFeed(context.featureLevel))
     return effects.restrict(nouns[1], NO_SERVER);
@@ -174,19 +180,81 @@ function addHash(effects: Effects, context: WriteContext, key: Uint8Array, ref: 
   if (context.keyspace.expireAtMs(ref) !== 0) addExpiry(effects, context, key, ref);
 }
 
+function addExpiringSet(
+  effects: Effects,
+  context: WriteContext,
+  key: Uint8Array,
+  ref: EntryRef,
+): void {
+  const members: Buffer[] = [];
+  for (const set = context.keyspace.sets.open(ref, 0); set.next();)
+    members.push(Buffer.from(set.buffer.subarray(set.start, set.end)));
+  effects.add(["UNLINK", key]);
+  addMembers(effects, context, key, members, false);
+  if (context.keyspace.expireAtMs(ref) !== 0) addExpiry(effects, context, key, ref);
+}
+
+/** Sends the present state of set members. SADDEX removes a deadline, because SPERSIST may find the member expired by the replica's clock. */
+function addMembers(
+  effects: Effects,
+  { keyspace, nowMs }: WriteContext,
+  key: Uint8Array,
+  members: readonly Buffer[],
+  hasPersisted: boolean,
+): void {
+  const set = keyspace.sets.open(keyspace.find(key, 0, key.length, nowMs), 0);
+  const byDeadline = Map.groupBy(members, (member) =>
+    set.has(member, 0, member.length) ? set.deadlineMs : null,
+  );
+  // Removals come last, because a set that is empty for a moment would lose its expiry.
+  for (const [deadlineMs, all] of [...byDeadline].toSorted(([one]) => (one === null ? 1 : -1))) {
+    for (let at = 0; at < all.length; at += FIELDS_PER_COMMAND) {
+      const names = all.slice(at, at + FIELDS_PER_COMMAND);
+      effects.add([deadlineMs === null ? "SREM" : "SADD", key, ...names]);
+      if (deadlineMs === null || (deadlineMs === 0 && !hasPersisted)) continue;
+      const command = deadlineMs === 0 ? ["SADDEX", key] : ["SPEXPIREAT", key, String(deadlineMs)];
+      addOptional(effects, key, [...command, "MEMBERS", String(names.length), ...names]);
+      effects.restrict("the expiry of set members", REDIS_8_12);
+    }
+  }
+}
+
+const addNamedMembers: Rule = (effects, context, changes) => {
+  const hasPersisted = changes.some(({ event }) => event === "spersist");
+  const members = namedElements(context.argv, "MEMBERS", 1);
+  addMembers(effects, context, changes[0].key, members, hasPersisted);
+};
+
+const addMemberMove: Rule = (effects, context, changes) => {
+  const { argv, keyspace, nowMs } = context;
+  const target = keyspace.find(argv.buffer, argv.starts[2], argv.ends[2], nowMs);
+  if (!keyspace.deadlines.areIn(target)) return asRequested(effects, context, changes);
+  effects.add(["SREM", argv.bytes(1), argv.bytes(3)]);
+  return addMembers(effects, context, argv.bytes(2), [argv.bytes(3)], false);
+};
+
+/** Sends a command through a script, so that a replica that lacks it does not fail the transaction around it. */
+function addOptional(effects: Effects, key: Uint8Array, words: readonly EffectWord[]): void {
+  effects.add(["EVAL", OPTIONAL_COMMAND, "1", key, ...words]);
+}
+
+/** The elements follow the keyword and their number, and each takes `step` arguments. */
+function namedElements(argv: Argv, keyword: string, step: number): Buffer[] {
+  let at = 2;
+  while (!argv.isWord(at, keyword)) at++;
+  return Array.from({ length: Number(argv.latin1(at + 1)) }, (_, rank) =>
+    argv.bytes(at + 2 + rank * step),
+  );
+}
+
 function addOneField(effects: Effects, context: WriteContext): void {
   const { argv } = context;
   addFields(effects, context, { key: argv.bytes(1), fields: [argv.bytes(2)] }, true);
 }
 
-/** The fields follow `FIELDS numfields`, and with `hasValues` each is followed by its value. */
 function addNamedFields(effects: Effects, context: WriteContext, hasValues: boolean): void {
   const { argv } = context;
-  let at = 2;
-  while (!argv.isWord(at, "FIELDS")) at++;
-  const fields = Array.from({ length: Number(argv.latin1(at + 1)) }, (_, rank) =>
-    argv.bytes(at + 2 + rank * (hasValues ? 2 : 1)),
-  );
+  const fields = namedElements(argv, "FIELDS", hasValues ? 2 : 1);
   addFields(effects, context, { key: argv.bytes(1), fields }, hasValues);
 }
 
@@ -286,7 +354,7 @@ const addEntryOrTrim: Rule = (effects, context, changes) => {
   // With IDMP, a replica would drop the entry if it has not yet forgotten an earlier use of the ID.
   const message = idempotentIdOf(argv, options);
   effects.add(["XADD", key, ...entry]);
-  effects.add(["EVAL", RECORD_IDEMPOTENT_ID, "1", key, message.producer, message.id, entry[0]]);
+  addOptional(effects, key, ["XIDMPRECORD", key, message.producer, message.id, entry[0]]);
   if (trim.length > 0) effects.add(["XTRIM", key, ...trim]);
 };
 
@@ -305,7 +373,15 @@ const addGroupPosition: Rule = (effects, context, [{ key, event }]) => {
 const RULES: ReadonlyMap<string, Rule> = rulesByName([
   ["append setrange setbit bitfield pfadd pfdebug", asRequested],
   ["lpush lpushx rpush rpushx lpop rpop lset linsert lrem ltrim lmove rpoplpush", asRequested],
-  ["sadd srem smove hset hmset hdel", asRequested],
+  ["sadd srem hset hmset hdel", asRequested],
+  ["smove", addMemberMove],
+  ["saddex sexpire spexpire sexpireat spexpireat spersist", addNamedMembers],
+  [
+    "bless|set bless|clear",
+    (effects, { argv }) => addOptional(effects, argv.bytes(2), wordsOf(argv, 0)),
+  ],
+  ["xidmprecord", (effects, { argv }) => addOptional(effects, argv.bytes(1), wordsOf(argv, 0))],
+  ["lmovem blmovem zmove bzmove zmovemember", addedByCommand],
   ["zrem zpopmin zpopmax", asRequested],
   ["zadd zincrby geoadd", addScores],
   ["zremrangebylex zremrangebyrank zremrangebyscore", addedByCommand],

@@ -87,6 +87,10 @@ export class NestedContext implements ScriptContext {
     return this.#caller!.random();
   }
 
+  get changedElements(): string[] | null {
+    return this.#changes.elements;
+  }
+
   get effects(): ChangeFeed | null {
     return this.#changes.feed;
   }

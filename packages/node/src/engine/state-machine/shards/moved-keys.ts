@@ -7,6 +7,7 @@
  * without its footer. A stream begins with the stored records of its idempotent IDs. Numbers are little-endian.
  *
  * From feature level 11 on, the type 254 has the next chunk of a large value (`Keyspace.largeValues`). The expiry counts with the last one.
+ * From level 13 on, the type 253 has no value, and follows the record of a blessed key.
  */
 import {
   ValueType,
@@ -28,18 +29,16 @@ import { readValue } from "../../rdb/value-reader.ts";
 const HEADER_BYTES = 17;
 const DELETED = 255;
 export const CHUNK = 254;
+export const BLESSED = 253;
 
 /** The record of a key as it is now. */
 export function movedKey(keyspace: Keyspace, key: Buffer, nowMs: number): Buffer {
   const ref = keyspace.find(key, 0, key.length, nowMs);
   if (ref === 0) return recordOf(key, DELETED, 0, []);
   const type = keyspace.type(ref);
-  if (type === ValueType.Hash) {
-    keyspace.hashes.open(ref, nowMs);
-    // All its fields have expired.
-    if (keyspace.hashes.length === 0) return recordOf(key, DELETED, 0, []);
-  }
-  const { rdb } = VALUE_TYPES[type];
+  const { rdb, length } = VALUE_TYPES[type];
+  const expired = keyspace.deadlines.expiredIn(ref, nowMs);
+  if (expired > 0 && expired === length(keyspace, ref)) return recordOf(key, DELETED, 0, []);
   let value: Buffer;
   if (type === ValueType.String || rdb === null) {
     const start = keyspace.valueStart(ref);
@@ -50,7 +49,20 @@ export function movedKey(keyspace: Keyspace, key: Buffer, nowMs: number): Buffer
     rdb.dump(keyspace, ref, output, { nowMs, target: ANY_REDIS, idempotentIdsAtMs: null });
     value = output.bytes;
   }
-  return recordOf(key, type, keyspace.expireAtMs(ref), [value]);
+  return valueRecord(keyspace, key, ref, type, [value]);
+}
+
+/** The record of a value or a chunk, with the key's expiry and mark. */
+export function valueRecord(
+  keyspace: Keyspace,
+  key: Buffer,
+  ref: EntryRef,
+  type: number,
+  valueParts: readonly Buffer[],
+): Buffer {
+  const record = recordOf(key, type, keyspace.expireAtMs(ref), valueParts);
+  const isBlessed = keyspace.blessed.has(ref);
+  return isBlessed ? Buffer.concat([record, recordOf(key, BLESSED, 0, [])]) : record;
 }
 
 export function recordOf(
@@ -88,7 +100,7 @@ export function chainedChecksum(previous: string, batch: Uint8Array): string {
 export interface MovedKey {
   readonly key: ByteRange;
   /** Null deletes the key. */
-  readonly type: ValueType | typeof CHUNK | null;
+  readonly type: ValueType | typeof CHUNK | typeof BLESSED | null;
   readonly value: Buffer;
   readonly expireAtMs: number;
 }
@@ -102,14 +114,17 @@ export function* readMovedKeys(buffer: Buffer, mayHaveChunks: boolean): Generato
     const next = end + buffer.readUInt32LE(at + 4);
     const expireAtMs = buffer.readDoubleLE(at + 8);
     const type = buffer[at + 16];
-    const isKnown = type === DELETED || type in VALUE_TYPES || (type === CHUNK && mayHaveChunks);
+    const isKnown =
+      type === DELETED ||
+      type in VALUE_TYPES ||
+      ((type === CHUNK || type === BLESSED) && mayHaveChunks);
     if (next > buffer.length || !isKnown || !(expireAtMs >= 0)) {
       throw new RdbValueError("a record is malformed");
     }
     const key = { buffer, start, end };
     yield {
       key,
-      type: type === DELETED ? null : (type as ValueType | typeof CHUNK),
+      type: type === DELETED ? null : (type as ValueType | typeof CHUNK | typeof BLESSED),
       value: buffer.subarray(end, next),
       expireAtMs,
     };

@@ -20,6 +20,7 @@ import { commonSlots, isSlotRanges, joinSlots, slotOf, withoutSlots } from "../.
 import { asBuffer } from "../batch.ts";
 import {
   chainedChecksum,
+  BLESSED,
   CHUNK,
   readMovedKeys,
   storeMovedKey,
@@ -230,6 +231,11 @@ function storeKeys(machine: ReplicatedState, batch: Buffer): StepOutcome {
       makeRoom();
       if (isFull(keyspace)) return KEYSPACE_FULL;
       const { type, expireAtMs } = moved;
+      if (type === BLESSED) {
+        const ref = keyspace.find(buffer, start, end, nowMs);
+        if (ref !== 0) keyspace.blessed.set(ref, true);
+        continue;
+      }
       if (type === CHUNK) {
         storeChunk(machine, moved);
         continue;
@@ -255,12 +261,17 @@ function storeChunk(machine: ReplicatedState, { key, value, expireAtMs }: MovedK
   const outcome = keyspace.largeValues.import(key, value, nowMs);
   // The earlier chunks may have been evicted. An unfinished value has no expiry, so only the `allkeys-` policies can
   // explain that.
-  if (outcome === "missing" && !settings.current.maxMemoryPolicy.startsWith("allkeys-")) {
+  const policies = [
+    settings.current.maxMemoryPolicy,
+    settings.quotas.of(0, buffer, start, end)?.policy,
+  ];
+  if (outcome === "missing" && !policies.some((policy) => policy?.startsWith("allkeys-"))) {
     throw new RdbValueError("the earlier chunks of its value are missing");
   }
   // The chunk may have replaced an earlier value, which indexes must forget.
   changes.transferred(buffer, start, end, "del");
   if (outcome !== "finished") return;
+  keyspace.blessed.set(keyspace.find(buffer, start, end, nowMs), false);
   if (expireAtMs !== 0 && expireAtMs <= nowMs)
     return void keyspace.remove(buffer, start, end, nowMs);
   keyspace.setExpireAt(keyspace.find(buffer, start, end, nowMs), expireAtMs);

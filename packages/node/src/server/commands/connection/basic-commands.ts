@@ -84,6 +84,7 @@ export const reset: EdgeCommand = edge("reset", "connection", {
     client.isMonitor = false;
     client.noTouch = false;
     client.noEvict = false;
+    client.fieldSets = null;
     server.pubsub.forget(client);
     server.tracking.end(client);
     client.chooseConsistency(null);

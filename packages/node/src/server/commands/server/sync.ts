@@ -66,7 +66,12 @@ export const psync: EdgeCommand = edge("psync", SHARED, {
 function handshakeOf(client: ClientView): ReplicaHandshake {
   if (!handshakes.has(client)) {
     const first = { readsMark: false, wantsStream: true, valkeyVersion: null, host: null, port: 0 };
-    handshakes.set(client, { ...first, isFerrite: false });
+    handshakes.set(client, {
+      ...first,
+      isFerrite: false,
+      parts: ["keys", "functions"],
+      redisVersion: "",
+    });
   }
   return handshakes.get(client)!;
 }
@@ -82,7 +87,17 @@ function runReplconf({ argv, client, reply, server }: EdgeContext): void {
     if (is("ACK")) return server.replica.source.acknowledge(client, number || 0);
     if (is("CAPA")) handshake.readsMark ||= argv.isWord(index + 1, "EOF");
     else if (is("RDB-ONLY") && (number === 0 || number === 1)) handshake.wantsStream = number === 0;
-    else if (is("ALL-TYPES") && number === 1) handshake.isFerrite = true;
+    else if (is("RDB-FILTER-ONLY")) {
+      const parts = text
+        .toLowerCase()
+        .split(" ")
+        .filter((part) => part !== "");
+      if (parts.some((part) => part !== "functions"))
+        return reply.error(
+          `ERR Unsupported rdb-filter-only option: ${quotedArgument(argv, index + 1)}`,
+        );
+      handshake.parts = parts;
+    } else if (is("ALL-TYPES") && number === 1) handshake.isFerrite = true;
     else if (is("LISTENING-PORT") && number >= 0) handshake.port = number;
     else if (is("IP-ADDRESS") && HOST.test(text)) handshake.host = text;
     else if (is("VERSION") && VERSION.test(text)) handshake.valkeyVersion = text;
@@ -95,7 +110,10 @@ function runReplconf({ argv, client, reply, server }: EdgeContext): void {
 function runSync(context: LaterContext, position: SyncRequest["position"]): void {
   const { client, server, reply } = context;
   if (client.isReplica) return;
-  const handshake = { ...handshakeOf(client) };
+  const handshake = {
+    ...handshakeOf(client),
+    redisVersion: server.settings.get("repl-redis-version")!,
+  };
   const waiting = context.defer(() => undefined);
   const { user: name } = client;
   return server.replica.source.sync({

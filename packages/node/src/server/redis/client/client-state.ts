@@ -99,6 +99,7 @@ export abstract class ClientState implements ClientView {
   libraryVersion = "";
   database = 0;
   noEvict = false;
+  fieldSets: ClientView["fieldSets"] = null;
   noTouch = false;
   /** Set while a queued command of its transaction runs. */
   queuedRead: QueuedRead | undefined = undefined;

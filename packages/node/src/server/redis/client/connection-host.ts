@@ -21,7 +21,7 @@ import type { ElementIndex } from "../../../search/vector-set-index/element-inde
 import type { NodeConfig } from "../../../config/node-config.ts";
 import type { MemberView, ReplicaView } from "../../../cluster/replica/replica-view.ts";
 import { relayWithoutPeers, type PubSubTransport } from "../../pubsub/peer-questions.ts";
-import { PubSub, KeyspaceEvents } from "../../pubsub/pubsub.ts";
+import { PubSub } from "../../pubsub/pubsub.ts";
 import type { Readiness } from "../../../cluster/replica/readiness.ts";
 import type { WritePath } from "../../../cluster/replica/write-path.ts";
 import { ChunkPool } from "../../../engine/resp/chunk-pool.ts";
@@ -60,6 +60,9 @@ import { AWAITS_RAISE } from "../../../engine/commands/error-texts.ts";
 import { FEATURE_LEVEL_MAX, LEVEL_0_5, RELEASED_LEVEL } from "../../../engine/feature-level.ts";
 import { ALL_SLOTS, withoutSlots } from "../../../engine/shards/slots.ts";
 import { PEER_FRAME_OVERHEAD_BYTES } from "../../../config/table/cluster-settings.ts";
+import { REDIS_VERSION } from "../../../engine/commands/redis-version.ts";
+import { KeyspaceEvents } from "../../pubsub/keyspace-events.ts";
+import { NO_VERSION_MARK, olderRedisOf } from "../../../engine/replay/older-redis.ts";
 
 /** Refuses commands that not all members of the cluster know yet, and writes until the leader has raised the level. */
 export class LevelGate {
@@ -414,7 +417,11 @@ export abstract class ConnectionHost implements ServerView {
   }
 
   get redisVersion(): string {
-    return this.#config.announcedRedisVersion;
+    const announced = this.#config.announcedRedisVersion;
+    if (announced !== REDIS_VERSION) return announced;
+    // Clients choose their commands by the version, so it waits for the last member's upgrade.
+    const isUpgrading = this.replica.membership.featureLevel() === RELEASED_LEVEL;
+    return isUpgrading ? olderRedisOf(RELEASED_LEVEL, NO_VERSION_MARK)!.version : announced;
   }
 
   get defaultReadBoundMs(): number {

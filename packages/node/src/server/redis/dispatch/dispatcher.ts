@@ -68,6 +68,7 @@ import { SlotRouter } from "./slot-routing.ts";
 import { unsupportedClusterRefusal } from "../../commands/cluster/standalone-refusals.ts";
 import { RequestHolds } from "./request-holds.ts";
 import { takeScript } from "./script-handler.ts";
+import { withFieldNames } from "../../commands/himport.ts";
 
 export class Dispatcher {
   readonly #client: ClientStream;
@@ -187,12 +188,16 @@ export class Dispatcher {
     }
     const sizeBytes = end - start;
     const isQueued = transactions.takes(command);
+    const expanded =
+      isQueued || client.fieldSets !== null
+        ? withFieldNames(client, command, argv, isQueued)
+        : null;
     // An inline command is not RESP, so it is re-encoded for the log or a queue.
     if (
-      this.#decoder.isInline &&
-      (isQueued || command.kind === "write" || !this.#pipeline.isEmpty)
+      expanded !== null ||
+      (this.#decoder.isInline && (isQueued || command.kind === "write" || !this.#pipeline.isEmpty))
     ) {
-      buffer = encodeMultibulk(argv);
+      buffer = expanded ?? encodeMultibulk(argv);
       start = 0;
       end = buffer.length;
     }

@@ -1,4 +1,4 @@
-import { ValueType, type KeyspaceApi } from "@ferrite/storage";
+import { type KeyspaceApi } from "@ferrite/storage";
 import type { CommandSpec } from "../../../engine/commands/command.ts";
 import { withDatabase } from "../../../engine/commands/arguments/database.ts";
 import { extractKeys, onlyKeyIndex } from "../../../engine/commands/registry/key-extraction.ts";
@@ -22,7 +22,7 @@ const queuedArgv = new Argv();
 /** Whether any key or field has an expiry. */
 export function mayExpire(client: ClientStream): boolean {
   const { keyspace } = client.host.replica;
-  return keyspace.volatileSize > 0 || keyspace.hashes.haveDeadlines;
+  return keyspace.volatileSize > 0 || !keyspace.deadlines.isEmpty;
 }
 
 /**
@@ -53,7 +53,7 @@ export function namesExpiring(client: ClientStream, reading: Reading, span: Span
   });
 }
 
-/** Whether the key in argument `index`, or one of its hash fields, expires within the span. */
+/** Whether the key in argument `index`, or one of its fields or members, expires within the span. */
 function expires(keyspace: KeyspaceApi, argv: Argv, index: number, span: Span): boolean {
   const { buffer, starts, ends } = argv;
   const ref = keyspace.find(buffer, starts[index], ends[index], span.agreedMs);
@@ -61,14 +61,8 @@ function expires(keyspace: KeyspaceApi, argv: Argv, index: number, span: Span): 
   const expireAtMs = keyspace.expireAtMs(ref);
   const isDue = expireAtMs !== 0 && expireAtMs <= span.nowMs;
   if (isDue && keyspace.find(buffer, starts[index], ends[index], span.nowMs) === 0) return true;
-  const { hashes } = keyspace;
-  if (!hashes.haveDeadlines || keyspace.type(ref) !== ValueType.Hash) return false;
-  // A hash with expiring fields is never cold as a whole, and opening a cold one would read it.
-  if (keyspace.cold.isCold(ref)) return false;
-  hashes.open(ref, span.agreedMs);
-  const fields = hashes.length;
-  hashes.open(ref, span.nowMs);
-  return hashes.length !== fields;
+  const { deadlines } = keyspace;
+  return deadlines.expiredIn(ref, span.nowMs) !== deadlines.expiredIn(ref, span.agreedMs);
 }
 
 /**

@@ -102,6 +102,7 @@ export class TransactionHandler {
         return this.#answerError(command, "ERR MULTI calls can not be nested");
       }
       transaction.begin();
+      this.#parts.client.fieldSets?.queued.clear();
       this.#selected = null;
       this.#hasScript = false;
     } else {

@@ -334,6 +334,9 @@ export class FakeReplica implements WritePath, ReplicaView {
   logicalNowMs(): number {
     return this.nowMs;
   }
+  awaitedKeyCount(): number {
+    return 0;
+  }
   isCatchingUp(): boolean {
     return false;
   }

@@ -21,30 +21,20 @@ import { StringRows, type ElementSink } from "../../pages/string-rows.ts";
 import { TreeCursor, TreeWalk, type TreeElement } from "../../pages/tree-walk.ts";
 import { TREE_ROOT_BYTES, TreeRoot } from "../../pages/tree-root.ts";
 import { ENCODING_PACKED, type CollectionEntries } from "../collection-entries.ts";
-import { FieldDeadlines } from "./field-deadlines.ts";
+import type { Calendar } from "../expiry/element-deadlines.ts";
+import { ExpiringElements } from "../expiry/expiring-elements.ts";
+import { ExpiringPages } from "../expiry/expiring-pages.ts";
 import { scanByHash, HASH_PREFIX_BYTES, HashedKey, buildHashedTree } from "../hashed-tree.ts";
-import {
-  FirstFields,
-  EXPIRING_HASH,
-  HASH_SHAPE,
-  HashPages,
-  PACKED_HASH,
-  PAGED_HASH,
-} from "./hash-pages.ts";
+import { FirstFields, HASH_SHAPE, PACKED_HASH, PAGED_HASH } from "./first-fields.ts";
 import type { MemberList } from "../member-list.ts";
 import type { FieldsAndValues } from "../stream/row-writer.ts";
-
-/** The most expired fields that one write removes from a hash, about 1 ms of work. */
-export const SWEPT_FIELDS_MAX = 200;
-
-const PASSED_HASHES_MAX = 1000;
 
 const NO_RANGE: ByteRange = { buffer: NO_BYTES, start: 0, end: 0 };
 
 const packedRows = new StringRows(0);
 
 export class Hashes {
-  readonly paged: HashPages;
+  readonly paged: ExpiringPages;
 
   /** The location of the current field and its value. */
   buffer: Buffer = NO_BYTES;
@@ -62,12 +52,7 @@ export class Hashes {
   #key: ByteRange = NO_RANGE;
   #nowMs = 0;
   #isPaged = false;
-  readonly #deadlines: FieldDeadlines;
-  #isExpiring = false;
-  /** The number of expired fields that are not yet removed, which are hidden from commands. Their ranks are computed on demand. */
-  #hidden = 0;
-  #hiddenRanks: Float64Array | null = null;
-  #hiddenPassed = 0;
+  readonly #expiry: ExpiringElements;
   readonly #root: TreeRoot = new TreeRoot();
   readonly #walk: TreeWalk;
 
@@ -76,41 +61,39 @@ export class Hashes {
   #next = 0;
   #rank = -1;
 
-  constructor(entries: CollectionEntries) {
+  constructor(entries: CollectionEntries, calendar: Calendar) {
     this.#entries = entries;
     this.#tree = new PageTree(entries.pages, HASH_SHAPE);
     this.#firstFields = new FirstFields(entries);
     this.#walk = new TreeWalk(entries.pages, this.#tree.shape, this.#root);
     this.#name = new HashedKey(entries.live.hasher);
-    this.paged = new HashPages(entries, this.#tree);
-    this.#deadlines = new FieldDeadlines(entries, this.paged.expiring, this.paged.calendar);
+    this.paged = new ExpiringPages(entries, this.#tree, calendar);
+    this.#expiry = new ExpiringElements(entries, this.paged, this.#tree, this.#root);
   }
 
   /** Opens a hash for reading. `ref` 0 stands for an empty hash. */
   open(ref: EntryRef, nowMs: number): void {
     this.#open(ref, nowMs);
-    if (this.#hidden > 0) this.#entries.live.announceOverdue(ref, this.#hidden);
+    if (this.#expiry.hidden > 0) this.#entries.live.announceOverdue(ref, this.#expiry.hidden);
   }
 
   #open(ref: EntryRef, nowMs: number): void {
     this.#ref = ref;
-    // The time of a read may have fractional milliseconds, but deadlines are integers.
-    this.#nowMs = Math.floor(nowMs);
+    this.#nowMs = nowMs;
     const typeByte = ref === 0 ? 0 : this.#entries.live.store.entries.typeByte(ref);
     this.#isPaged = (typeByte & HAS_PAGES) !== 0;
-    this.#isExpiring = typeByte === EXPIRING_HASH;
-    this.#hidden = 0;
     if (this.#isPaged) this.paged.plain.read(ref, 0, this.#root);
-    if (this.#isExpiring) this.#hidden = this.#deadlines.open(ref).expired(this.#nowMs);
-    this.#hiddenRanks = null;
+    this.#expiry.open(ref, typeByte, nowMs);
     this.begin();
   }
 
-  /** Opens a hash for writing, removes some expired fields and returns their number. If `ref` is 0, the first `put` creates the hash. */
-  edit(key: ByteRange, ref: EntryRef, nowMs: number): number {
+  /** Opens a hash for writing, and returns whether it has removed expired fields. If `ref` is 0, the first `put` creates the hash. */
+  edit(key: ByteRange, ref: EntryRef, nowMs: number): boolean {
     this.#key = key;
     this.#open(ref, nowMs);
-    return this.#hidden > 0 ? this.#sweep() : 0;
+    if (this.#expiry.hidden === 0) return false;
+    this.#open(this.#expiry.sweep(ref), nowMs);
+    return true;
   }
 
   /**
@@ -141,7 +124,7 @@ export class Hashes {
 
   /** The number of visible fields. It takes O(n) for a packed hash. */
   get length(): number {
-    if (this.#isPaged) return this.#root.count - this.#hidden;
+    if (this.#isPaged) return this.#root.count - this.#expiry.hidden;
     const { entries } = this.#entries.live.store;
     if (this.#ref === 0) return 0;
     const buffer = entries.valueBuffer(this.#ref);
@@ -157,7 +140,7 @@ export class Hashes {
       const name = this.#name.set(bytes, start, end);
       return (
         this.#tree.find(this.#root, name.buffer, name.start, name.end) &&
-        !this.#isHidden(name.buffer, name.start, name.end) &&
+        !this.#expiry.hides(name.buffer, name.start, name.end) &&
         this.#stand(this.#tree.at)
       );
     }
@@ -194,7 +177,6 @@ export class Hashes {
   /** Moves to before the first field. */
   begin(): void {
     this.#rank = -1;
-    this.#hiddenPassed = 0;
     if (this.#isPaged) this.#walk.begin();
     if (this.#isPaged || this.#ref === 0) return;
     const { entries } = this.#entries.live.store;
@@ -206,7 +188,7 @@ export class Hashes {
   next(): boolean {
     this.#rank += 1;
     if (this.#isPaged) {
-      if (this.#hidden > 0) this.#passHidden();
+      if (this.#expiry.hidden > 0) this.#expiry.passHidden(this.#walk, this.#rank);
       return this.#walk.next() && this.#stand(this.#walk);
     }
     if (this.#ref === 0) return false;
@@ -234,7 +216,7 @@ export class Hashes {
   /** Moves to the field at this rank, which must exist. Ascending ranks are cheapest. */
   seek(rank: number): void {
     if (this.#isPaged) {
-      this.#tree.seek(this.#root, this.#hidden === 0 ? rank : this.#rankWithHidden(rank));
+      this.#tree.seek(this.#root, this.#expiry.rankAmongAll(rank));
       this.#stand(this.#tree.at);
       return;
     }
@@ -248,7 +230,7 @@ export class Hashes {
       const elements = new TreeCursor(this.#entries.pages, this.#tree.shape, this.#root);
       return scanByHash(elements, cursor, count, () => {
         const { buffer, keyStart, keyEnd } = elements.at;
-        if (this.#isHidden(buffer, keyStart, keyEnd)) return;
+        if (this.#expiry.hides(buffer, keyStart, keyEnd)) return;
         this.#stand(elements.at);
         visit();
       });
@@ -273,10 +255,10 @@ export class Hashes {
       }
       this.#spread();
     }
-    const isHidden = this.#hidden > 0 && !this.find(field.buffer, field.start, field.end);
+    const isHidden = this.#expiry.hidden > 0 && !this.find(field.buffer, field.start, field.end);
     const name = this.#name.set(field.buffer, field.start, field.end);
     const isNew = this.#tree.put(this.#root, name, value) || isHidden;
-    if (this.#isExpiring && (isNew || !keepsDeadline)) this.#changeDeadline(0);
+    if (isNew || !keepsDeadline) this.#ref = this.#expiry.change(this.#ref, name, 0);
     this.paged.plain.write(this.#ref, 0, this.#root);
     return isNew;
   }
@@ -287,7 +269,7 @@ export class Hashes {
     const { live } = this.#entries;
     if (this.#isPaged) {
       this.#tree.removeFound(this.#root);
-      if (this.#isExpiring) this.#changeDeadline(0);
+      this.#ref = this.#expiry.change(this.#ref, this.#name, 0);
       this.paged.plain.write(this.#ref, 0, this.#root);
     } else {
       const offset = this.#at - live.store.entries.valueStart(this.#ref);
@@ -299,75 +281,25 @@ export class Hashes {
 
   /** The deadline in Unix ms of the field last passed to `find`, or 0 if it has none. */
   get deadlineMs(): number {
-    if (!this.#isExpiring) return 0;
-    return this.#deadlines.of(this.#name.buffer, this.#name.start, this.#name.end);
+    return this.#expiry.deadlineOf(this.#name.buffer, this.#name.start, this.#name.end);
   }
 
   /** Like `deadlineMs`, for the field that `next` has moved to. */
   get currentDeadlineMs(): number {
-    if (!this.#isExpiring) return 0;
-    return this.#deadlines.of(this.buffer, this.fieldStart - HASH_PREFIX_BYTES, this.fieldEnd);
+    return this.#expiry.deadlineOf(this.buffer, this.fieldStart - HASH_PREFIX_BYTES, this.fieldEnd);
   }
 
   /** Whether a field of the open hash may have a deadline. */
   get isExpiring(): boolean {
-    return this.#isExpiring;
+    return this.#expiry.isOn;
   }
 
   /** Sets the deadline of an existing field, or removes it for 0. `timeMs` must be below 2^48. */
   setDeadline(field: ByteRange, timeMs: number): void {
-    if (!this.#isExpiring && timeMs === 0) return;
+    if (!this.#expiry.isOn && timeMs === 0) return;
     if (!this.#isPaged) this.#spread();
-    if (!this.#isExpiring) {
-      const length = TREE_ROOT_BYTES * 3;
-      this.#ref = this.#entries.reshape(this.#ref, EXPIRING_HASH, length);
-      const { entries } = this.#entries.live.store;
-      const start = entries.valueStart(this.#ref);
-      entries.valueBuffer(this.#ref).fill(0, start + TREE_ROOT_BYTES, start + length);
-      this.#deadlines.open(this.#ref);
-      this.#isExpiring = true;
-    }
-    this.#name.set(field.buffer, field.start, field.end);
-    this.#changeDeadline(timeMs);
-  }
-
-  /** Whether this hash has expiring fields. `ref` may be 0, or of any type. */
-  hasDeadlines(ref: EntryRef): boolean {
-    return ref !== 0 && this.#entries.live.store.entries.typeByte(ref) === EXPIRING_HASH;
-  }
-
-  /** Whether any hash in the keyspace has expiring fields. */
-  get haveDeadlines(): boolean {
-    return !this.paged.calendar.isEmpty;
-  }
-
-  /**
-   * Visits hashes with their numbers of expired fields until the total reaches `limit`. Returns the total. The hashes that `isKept`
-   * accepts are passed over, up to a limit, after which the next call continues.
-   */
-  visitDue(
-    nowMs: number,
-    limit: number,
-    visit: (ref: EntryRef, fields: number) => void,
-    isKept?: (ref: EntryRef) => boolean,
-  ): number {
-    let fields = 0;
-    let kept = 0;
-    this.paged.calendar.visitDue(Math.floor(nowMs), isKept !== undefined, (ref) => {
-      if (isKept?.(ref) === true) return ++kept < PASSED_HASHES_MAX;
-      this.#open(ref, nowMs);
-      fields += this.#hidden;
-      visit(ref, this.#hidden);
-      return fields < limit;
-    });
-    return fields;
-  }
-
-  /** Removes up to `SWEPT_FIELDS_MAX` expired fields and returns their number. `ref` may be of any type. */
-  sweep(ref: EntryRef, nowMs: number): number {
-    if (!this.hasDeadlines(ref)) return 0;
-    this.#open(ref, nowMs);
-    return this.#hidden > 0 ? this.#sweep() : 0;
+    const name = this.#name.set(field.buffer, field.start, field.end);
+    this.#ref = this.#expiry.change(this.#ref, name, timeMs);
   }
 
   #putPacked(field: ByteRange, value: ByteRange): boolean {
@@ -422,66 +354,6 @@ export class Hashes {
     if (this.#isPaged ? this.#root.count > 0 : entries.valueLength(this.#ref) > 0) return;
     this.#entries.remove(this.#ref);
     this.open(0, this.#nowMs);
-  }
-
-  /** Changes the deadline of the field in `#name`. When the last deadline goes, the hash reverts to the plain tree encoding. */
-  #changeDeadline(timeMs: number): void {
-    this.#deadlines.change(this.#ref, this.#name, timeMs);
-    this.#hideExpired();
-  }
-
-  #sweep(): number {
-    const count = Math.min(this.#hidden, SWEPT_FIELDS_MAX);
-    this.#deadlines.takeFirst(this.#ref, count, ({ buffer, start, end }) => {
-      this.#entries.live.observer?.fieldExpired?.(buffer, start + HASH_PREFIX_BYTES, end);
-      this.#tree.delete(this.#root, buffer, start, end);
-    });
-    this.#hideExpired();
-    this.paged.plain.write(this.#ref, 0, this.#root);
-    this.#removeEmpty();
-    return count;
-  }
-
-  #hideExpired(): void {
-    this.#hidden = this.#deadlines.expired(this.#nowMs);
-    this.#hiddenRanks = null;
-    if (this.#deadlines.count > 0) return;
-    this.#ref = this.#entries.reshape(this.#ref, PAGED_HASH, TREE_ROOT_BYTES);
-    this.#isExpiring = false;
-  }
-
-  /** Whether a field has expired. `name` is its key in the tree. */
-  #isHidden(name: Uint8Array, start: number, end: number): boolean {
-    if (this.#hidden === 0) return false;
-    const deadlineMs = this.#deadlines.of(name, start, end);
-    return deadlineMs !== 0 && deadlineMs < this.#nowMs;
-  }
-
-  #ranksOfHidden(): Float64Array {
-    this.#hiddenRanks ??= this.#deadlines.ranksOfFirst(this.#hidden, (name) => {
-      this.#tree.find(this.#root, name.buffer, name.start, name.end);
-      return this.#tree.at.rank;
-    });
-    return this.#hiddenRanks;
-  }
-
-  /** Skips the expired fields before the next visible one. */
-  #passHidden(): void {
-    const ranks = this.#ranksOfHidden();
-    while (ranks[this.#hiddenPassed] === this.#rank + this.#hiddenPassed) {
-      this.#hiddenPassed += 1;
-      this.#walk.next();
-    }
-  }
-
-  /** Converts a rank among the visible fields to a rank among all fields. */
-  #rankWithHidden(rank: number): number {
-    let result = rank;
-    for (const hidden of this.#ranksOfHidden()) {
-      if (hidden > result) break;
-      result += 1;
-    }
-    return result;
   }
 
   #stand(at: TreeElement): true {

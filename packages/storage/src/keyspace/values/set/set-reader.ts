@@ -3,6 +3,8 @@ import { endAt, startAt, lengthAt } from "../../pages/prefixed.ts";
 import { startsWith } from "../../pages/byte-order.ts";
 import { ENCODING_PACKED, ENCODING_PAGED, type CollectionEntries } from "../collection-entries.ts";
 import { HASH_PREFIX_BYTES, scanByHash, hashAt, HashedKey } from "../hashed-tree.ts";
+import { ExpiringElements } from "../expiry/expiring-elements.ts";
+import type { ExpiringPages } from "../expiry/expiring-pages.ts";
 import { ValueType } from "../value-type.ts";
 import { TreeRoot, type TreeShape } from "../../pages/tree-root.ts";
 import {
@@ -20,7 +22,7 @@ import { TreeCursor, TreeWalk, WALKED_RATIO, type TreeElement } from "../../page
  *
  *   integers  | the numbers in rising order, see set-reader.ts |     while there are no others and they are few
  *   packed    | members in the order in which they came |             while few and short
- *   tree      | the root of a tree of members by hash |
+ *   tree      | the root of a tree of members by hash |            followed by two more roots while members expire
  */
 
 export type SetLayout = "integers" | "packed" | "tree";
@@ -46,7 +48,7 @@ export function integerSetOf(width: number): number {
 }
 
 export function layoutOf(encoding: number): SetLayout {
-  if (encoding === ENCODING_PAGED) return "tree";
+  if (encoding >= ENCODING_PAGED) return "tree";
   return encoding === ENCODING_PACKED ? "packed" : "integers";
 }
 
@@ -233,6 +235,7 @@ export class SetReader {
   readonly #walk: TreeWalk;
   readonly #root: TreeRoot = new TreeRoot();
   readonly #name: HashedKey;
+  readonly #expiry: ExpiringElements;
   readonly #shared: SharedKeys = new SharedKeys();
   readonly #integer: Int64 = new Int64();
   readonly #probe: Int64 = new Int64();
@@ -248,17 +251,18 @@ export class SetReader {
   #next = 0;
   #rank = -1;
 
-  constructor(entries: CollectionEntries) {
+  constructor(entries: CollectionEntries, paged: ExpiringPages) {
     this.#entries = entries;
     this.#tree = new PageTree(entries.pages, SET_SHAPE);
     this.#walk = new TreeWalk(entries.pages, SET_SHAPE, this.#root);
     this.#name = new HashedKey(entries.live.hasher);
+    this.#expiry = new ExpiringElements(entries, paged, this.#tree, this.#root);
     this.buffer = this.#text;
     this.#row = this.#text;
   }
 
-  /** `ref` 0 stands for an empty set. */
-  open(ref: EntryRef): this {
+  /** `ref` 0 stands for an empty set. The members that have expired by `nowMs` are hidden. */
+  open(ref: EntryRef, nowMs: number): this {
     this.#rank = -1;
     this.#from = 0;
     this.#to = 0;
@@ -275,17 +279,36 @@ export class SetReader {
     if (this.#layout === "tree") {
       this.#root.read(this.#row, this.#from);
       this.#walk.begin();
+      this.#expiry.open(ref, entries.typeByte(ref), nowMs);
+      if (this.#expiry.hidden > 0) this.#entries.live.announceOverdue(ref, this.#expiry.hidden);
     } else if (this.#layout === "integers") this.#width = widthOfEncoding(encoding);
     return this;
   }
 
   /** The number of members. It takes O(n) for a packed set. */
   get length(): number {
-    if (this.#layout === "tree") return this.#root.count;
+    if (this.#layout === "tree") return this.#root.count - this.#expiry.hidden;
     if (this.#layout === "integers") return (this.#to - this.#from) / this.#width;
     let count = 0;
     for (let at = this.#from; at < this.#to; at = endAt(this.#row, at)) count += 1;
     return count;
+  }
+
+  /** Whether a member may have a deadline. */
+  get isExpiring(): boolean {
+    return this.#layout === "tree" && this.#expiry.isOn;
+  }
+
+  /** The deadline of the current member in Unix ms, or 0 if it has none. */
+  get currentDeadlineMs(): number {
+    if (!this.isExpiring) return 0;
+    return this.#expiry.deadlineOf(this.buffer, this.start - HASH_PREFIX_BYTES, this.end);
+  }
+
+  /** Like `currentDeadlineMs`, for the member last passed to `has`. */
+  get deadlineMs(): number {
+    const { buffer, start, end } = this.#name;
+    return this.isExpiring ? this.#expiry.deadlineOf(buffer, start, end) : 0;
   }
 
   /** See `Member`. */
@@ -298,7 +321,10 @@ export class SetReader {
   has(bytes: Uint8Array, start: number, end: number): boolean {
     if (this.#layout === "tree") {
       const name = this.#name.set(bytes, start, end);
-      return this.#tree.find(this.#root, name.buffer, name.start, name.end);
+      return (
+        this.#tree.find(this.#root, name.buffer, name.start, name.end) &&
+        !this.#expiry.hides(name.buffer, name.start, name.end)
+      );
     }
     if (this.#layout === "integers") {
       return this.#integer.read(bytes, start, end) && this.#hasInteger(this.#integer);
@@ -311,7 +337,7 @@ export class SetReader {
    * be merged instead of searched.
    */
   hasThatOf(other: SetReader): boolean {
-    if (this.#layout === "tree" && other.#layout === "tree") {
+    if (this.#layout === "tree" && other.#layout === "tree" && !this.#expiry.isOn) {
       const { buffer, keyStart, keyEnd } = other.#walk;
       return this.#root.count > other.#root.count * WALKED_RATIO
         ? this.#tree.find(this.#root, buffer, keyStart, keyEnd)
@@ -326,7 +352,10 @@ export class SetReader {
   /** Advances to the next member. Returns false at the end. */
   next(): boolean {
     this.#rank += 1;
-    if (this.#layout === "tree") return this.#walk.next() && this.#stand(this.#walk);
+    if (this.#layout === "tree") {
+      if (this.#expiry.hidden > 0) this.#expiry.passHidden(this.#walk, this.#rank);
+      return this.#walk.next() && this.#stand(this.#walk);
+    }
     const at = this.#next;
     if (at === this.#to) return false;
     if (this.#layout === "integers") {
@@ -352,6 +381,8 @@ export class SetReader {
     const isBeside =
       this.#layout === "tree" &&
       other.#layout === "tree" &&
+      !this.#expiry.isOn &&
+      !other.#expiry.isOn &&
       other.#root.count <= this.#root.count * WALKED_RATIO;
     if (isBeside) this.#shared.begin(this.#walk, other.#walk);
     return isBeside;
@@ -365,7 +396,7 @@ export class SetReader {
   /** Moves to the member at this rank, which must exist. Ascending ranks are cheapest. */
   seek(rank: number): void {
     if (this.#layout === "tree") {
-      this.#tree.seek(this.#root, rank);
+      this.#tree.seek(this.#root, this.#expiry.rankAmongAll(rank));
       this.#stand(this.#tree.at);
       return;
     }
@@ -384,6 +415,7 @@ export class SetReader {
     if (this.#layout === "tree") {
       const members = new TreeCursor(this.#entries.pages, SET_SHAPE, this.#root);
       return scanByHash(members, cursor, count, () => {
+        if (this.#expiry.hides(members.at.buffer, members.at.keyStart, members.at.keyEnd)) return;
         this.#stand(members.at);
         visit();
       });

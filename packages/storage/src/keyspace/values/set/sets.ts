@@ -13,7 +13,10 @@ import {
 import type { ElementSink } from "../../pages/string-rows.ts";
 import { TREE_ROOT_BYTES, TreeRoot } from "../../pages/tree-root.ts";
 import { INTEGER_TEXT_BYTES_MAX } from "../canonical-integer.ts";
-import { TreesInValue, type CollectionEntries } from "../collection-entries.ts";
+import type { CollectionEntries } from "../collection-entries.ts";
+import type { Calendar } from "../expiry/element-deadlines.ts";
+import { ExpiringElements } from "../expiry/expiring-elements.ts";
+import { ExpiringPages } from "../expiry/expiring-pages.ts";
 import { HASH_PREFIX_BYTES, HashedKey, buildHashedTree } from "../hashed-tree.ts";
 import {
   Int64,
@@ -34,7 +37,7 @@ import {
 import { MemberList } from "../member-list.ts";
 
 export class Sets {
-  readonly paged: TreesInValue;
+  readonly paged: ExpiringPages;
   readonly #entries: CollectionEntries;
   readonly #tree: PageTree;
   readonly #root: TreeRoot = new TreeRoot();
@@ -43,6 +46,7 @@ export class Sets {
   readonly #probe: Int64 = new Int64();
   readonly #readers: SetReader[] = [];
   readonly #own: SetReader;
+  readonly #expiry: ExpiringElements;
 
   /** The set being edited, or 0 if the key does not exist. */
   #ref: EntryRef = 0;
@@ -50,28 +54,58 @@ export class Sets {
   #key: ByteRange = { buffer: NO_BYTES, start: 0, end: 0 };
   #nowMs = 0;
 
-  constructor(entries: CollectionEntries) {
+  constructor(entries: CollectionEntries, calendar: Calendar) {
     this.#entries = entries;
     this.#tree = new PageTree(entries.pages, SET_SHAPE);
-    this.paged = new TreesInValue(entries, [this.#tree]);
+    this.paged = new ExpiringPages(entries, this.#tree, calendar);
+    this.#expiry = new ExpiringElements(entries, this.paged, this.#tree, this.#root);
     this.#name = new HashedKey(entries.live.hasher);
-    this.#own = new SetReader(entries);
+    this.#own = new SetReader(entries, this.paged);
   }
 
   /** Opens a set for reading; `ref` 0 stands for an empty set. Sets that are read at the same time need different `place` numbers. */
-  open(ref: EntryRef, place = 0): SetReader {
-    while (this.#readers.length <= place) this.#readers.push(new SetReader(this.#entries));
-    return this.#readers[place].open(ref);
+  open(ref: EntryRef, nowMs: number, place = 0): SetReader {
+    while (this.#readers.length <= place)
+      this.#readers.push(new SetReader(this.#entries, this.paged));
+    return this.#readers[place].open(ref, nowMs);
   }
 
-  /** Opens a set for writing. If `ref` is 0, the first `add` creates it. */
-  edit(key: ByteRange, ref: EntryRef, nowMs: number): void {
+  /** Opens a set for writing, and returns whether it has removed expired members. If `ref` is 0, the first `add` creates the set. */
+  edit(key: ByteRange, ref: EntryRef, nowMs: number): boolean {
     this.#key = key;
     this.#nowMs = nowMs;
     this.#ref = ref;
-    if (ref === 0) return;
-    this.#layout = layoutOf(this.#entries.encoding(ref));
-    if (this.#layout === "tree") this.paged.read(ref, 0, this.#root);
+    const typeByte = ref === 0 ? 0 : this.#entries.live.store.entries.typeByte(ref);
+    this.#layout = layoutOf(typeByte >>> 4);
+    if (this.#layout === "tree") this.paged.plain.read(ref, 0, this.#root);
+    this.#expiry.open(ref, typeByte, nowMs);
+    if (this.#expiry.hidden === 0) return false;
+    this.#ref = this.#expiry.sweep(ref);
+    return true;
+  }
+
+  /** Reads the set that is being edited. The reader is valid until the next change. */
+  get edited(): SetReader {
+    return this.#own.open(this.#ref, this.#nowMs);
+  }
+
+  /** Whether the set that is being edited has this member. */
+  find(bytes: Uint8Array, start: number, end: number): boolean {
+    return this.edited.has(bytes, start, end);
+  }
+
+  /** The deadline in Unix ms of the member last passed to `find`, or 0 if it has none. */
+  get deadlineMs(): number {
+    return this.#own.deadlineMs;
+  }
+
+  /** Sets the deadline of an existing member, or removes it for 0. `timeMs` must be below 2^48. */
+  setDeadline(member: ByteRange, timeMs: number): void {
+    if (!this.#expiry.isOn && timeMs === 0) return;
+    if (this.#layout === "integers") this.#relay(Infinity);
+    if (this.#layout === "packed") this.#spread(Buffer.from(this.#entries.bytesOf(this.#ref)));
+    const name = this.#name.set(member.buffer, member.start, member.end);
+    this.#ref = this.#expiry.change(this.#ref, name, timeMs);
   }
 
   /** Creates an empty member list. Sorted sets and hashes use it too. */
@@ -79,7 +113,7 @@ export class Sets {
     return new MemberList(this.#entries.live.hasher, expected);
   }
 
-  /** Replaces the key's value with a bulk-loaded set. Returns false without a change if the members may fit a small encoding. */
+  /** Replaces the key's value with a bulk-loaded set. The scores in `members` are deadlines. Returns false without a change if the members may fit a small encoding. */
   build(key: ByteRange, members: MemberList, nowMs: number): boolean {
     const entries = this.#entries;
     if (
@@ -88,8 +122,16 @@ export class Sets {
       return false;
     const ref = entries.make(key, PAGED_SET, TREE_ROOT_BYTES, nowMs);
     const root = buildHashedTree(entries, SET_SHAPE, members, () => null);
-    this.paged.write(ref, 0, root);
+    this.paged.plain.write(ref, 0, root);
+    this.edit(key, ref, nowMs);
+    this.takeDeadlines(members);
     return true;
+  }
+
+  /** Gives the members of the edited set their scores in `members` as deadlines. */
+  takeDeadlines(members: MemberList): void {
+    for (let place = 0; place < members.count; place += 1)
+      if (members.seek(place).score > 0) this.setDeadline(members, members.score);
   }
 
   /** Whether the key being edited does not exist, either yet or any longer. */
@@ -129,7 +171,7 @@ export class Sets {
     return count;
   }
 
-  /** Returns true if the member is new. */
+  /** Returns true if the member is new. An existing member keeps its deadline. */
   add(member: ByteRange): boolean {
     if (this.#ref === 0) {
       this.#make(member);
@@ -138,8 +180,13 @@ export class Sets {
     if (this.#layout === "integers") return this.#addInteger(member);
     if (this.#layout === "packed") return this.#addPacked(member);
     const name = this.#name.set(member.buffer, member.start, member.end);
+    if (this.#expiry.hides(name.buffer, name.start, name.end)) {
+      this.#entries.live.observer?.elementExpired?.(member.buffer, member.start, member.end);
+      this.#ref = this.#expiry.change(this.#ref, name, 0);
+      return true;
+    }
     const isNew = this.#tree.put(this.#root, name, null);
-    if (isNew) this.paged.write(this.#ref, 0, this.#root);
+    if (isNew) this.paged.plain.write(this.#ref, 0, this.#root);
     return isNew;
   }
 
@@ -148,8 +195,10 @@ export class Sets {
     if (this.#ref === 0) return false;
     if (this.#layout === "tree") {
       const name = this.#name.set(bytes, start, end);
+      if (this.#expiry.hides(name.buffer, name.start, name.end)) return false;
       if (!this.#tree.delete(this.#root, name.buffer, name.start, name.end)) return false;
-      this.paged.write(this.#ref, 0, this.#root);
+      this.#ref = this.#expiry.change(this.#ref, name, 0);
+      this.paged.plain.write(this.#ref, 0, this.#root);
       this.#removeEmpty();
       return true;
     }
@@ -173,14 +222,17 @@ export class Sets {
   deleteAt(rank: number, sink?: ElementSink): EntryRef {
     if (this.#layout === "tree") {
       const { at } = this.#tree;
-      this.#tree.seek(this.#root, rank);
-      sink?.bulkRange(at.buffer, at.keyStart + HASH_PREFIX_BYTES, at.keyEnd);
+      this.#tree.seek(this.#root, this.#expiry.rankAmongAll(rank));
+      const start = at.keyStart + HASH_PREFIX_BYTES;
+      sink?.bulkRange(at.buffer, start, at.keyEnd);
+      if (this.#expiry.isOn) this.#name.set(at.buffer, start, at.keyEnd);
       this.#tree.removeFound(this.#root);
-      this.paged.write(this.#ref, 0, this.#root);
+      this.#ref = this.#expiry.change(this.#ref, this.#name, 0);
+      this.paged.plain.write(this.#ref, 0, this.#root);
       this.#removeEmpty();
       return this.#ref;
     }
-    const member = this.#own.open(this.#ref);
+    const member = this.#own.open(this.#ref, this.#nowMs);
     member.seek(rank);
     sink?.bulkRange(member.buffer, member.start, member.end);
     if (this.#layout === "integers") {
@@ -220,7 +272,7 @@ export class Sets {
     }
     this.#root.clear();
     this.#tree.put(this.#root, this.#name.set(member.buffer, member.start, member.end), null);
-    this.paged.write(this.#ref, 0, this.#root);
+    this.paged.plain.write(this.#ref, 0, this.#root);
   }
 
   #addInteger(member: ByteRange): boolean {
@@ -279,7 +331,7 @@ export class Sets {
 
   /** Converts an intset to the packed encoding if another member of `nextLength` bytes fits there, and otherwise to a tree. */
   #relay(nextLength: number): void {
-    const reader = this.#own.open(this.#ref);
+    const reader = this.#own.open(this.#ref, this.#nowMs);
     const { limits } = this.#entries;
     const count = reader.length;
     const texts = Buffer.allocUnsafeSlow(count * (INTEGER_TEXT_BYTES_MAX + 1));
@@ -303,7 +355,7 @@ export class Sets {
     }
     this.#ref = this.#entries.reshape(this.#ref, PAGED_SET, TREE_ROOT_BYTES);
     this.#layout = "tree";
-    this.paged.write(this.#ref, 0, this.#root);
+    this.paged.plain.write(this.#ref, 0, this.#root);
   }
 
   #replace(typeByte: number, value: Buffer): void {

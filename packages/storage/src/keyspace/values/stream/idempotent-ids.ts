@@ -104,13 +104,18 @@ export class IdempotentIds {
     };
   }
 
-  /** If the ID is known, counts a duplicate and reads the ID of the original entry into `entryId`. */
-  recognize(producerName: Buffer, id: Buffer, nowMs: number, entryId: StreamId): boolean {
+  /** If the ID is known, reads the ID of the original entry into `entryId`. */
+  find(producerName: Buffer, id: Buffer, nowMs: number, entryId: StreamId): boolean {
     const value = this.#get(BY_ID, withLength(producerName), id);
-    if (value === null) return false;
-    const summary = this.summary();
-    if (value.compare(oldestStamp(summary, nowMs)) < 0) return false;
+    if (value === null || value.compare(oldestStamp(this.summary(), nowMs)) < 0) return false;
     entryId.copy(value, STAMP_BYTES);
+    return true;
+  }
+
+  /** Like `find`, and counts a duplicate. */
+  recognize(producerName: Buffer, id: Buffer, nowMs: number, entryId: StreamId): boolean {
+    if (!this.find(producerName, id, nowMs, entryId)) return false;
+    const summary = this.summary();
     this.#save({ ...summary, duplicates: summary.duplicates + 1 });
     return true;
   }

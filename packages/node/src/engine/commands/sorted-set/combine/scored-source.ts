@@ -41,9 +41,9 @@ export function openSources(
     const type = ref === 0 ? ValueType.Set : keyspace.type(ref);
     if (type !== ValueType.Set && type !== ValueType.SortedSet) return refused(reply, WRONG_TYPE);
     const at = sources.length;
-    if (at >= OWN_READERS_MAX) sources.push(new LazySource(keyspace, ref, type === ValueType.Set));
+    if (at >= OWN_READERS_MAX) sources.push(new LazySource(context, ref, type === ValueType.Set));
     else if (type === ValueType.SortedSet) sources.push(new SortedSetSource(keyspace, ref));
-    else sources.push(new SetSource(keyspace.sets.open(ref, FIRST_OWN_READER + at)));
+    else sources.push(new SetSource(keyspace.sets.open(ref, context.nowMs, FIRST_OWN_READER + at)));
   }
   return sources;
 }
@@ -51,16 +51,16 @@ export function openSources(
 /** A source beyond `OWN_READERS_MAX`, which holds a reader only while it is iterated. */
 class LazySource implements ScoredSource {
   readonly length: number;
-  readonly #keyspace: KeyspaceApi;
+  readonly #context: KeyContext;
   readonly #ref: EntryRef;
   readonly #isSet: boolean;
   #walked: ScoredSource | null = null;
 
-  constructor(keyspace: KeyspaceApi, ref: EntryRef, isSet: boolean) {
-    this.#keyspace = keyspace;
+  constructor(context: KeyContext, ref: EntryRef, isSet: boolean) {
+    const { keyspace, nowMs } = (this.#context = context);
     this.#ref = ref;
     this.#isSet = isSet;
-    this.length = isSet ? keyspace.sets.open(ref).length : keyspace.sortedSets.length(ref);
+    this.length = isSet ? keyspace.sets.open(ref, nowMs).length : keyspace.sortedSets.length(ref);
   }
 
   get member(): ByteRange {
@@ -72,17 +72,23 @@ class LazySource implements ScoredSource {
   }
 
   next(): boolean {
+    const { keyspace, nowMs } = this.#context;
     this.#walked ??= this.#isSet
-      ? new SetSource(this.#keyspace.sets.open(this.#ref, ITERATION_READER))
-      : new SortedSetSource(this.#keyspace, this.#ref);
+      ? new SetSource(keyspace.sets.open(this.#ref, nowMs, ITERATION_READER))
+      : new SortedSetSource(keyspace, this.#ref);
     if (this.#walked.next()) return true;
     this.#walked = null;
     return false;
   }
 
   scoreOfThat({ member }: ScoredSource): number {
-    if (this.#isSet) return setHas(this.#keyspace, this.#ref, member) ? 1 : NaN;
-    return this.#keyspace.sortedSets.find(this.#ref, member.buffer, member.start, member.end);
+    if (this.#isSet) return setHas(this.#context, this.#ref, member) ? 1 : NaN;
+    return this.#context.keyspace.sortedSets.find(
+      this.#ref,
+      member.buffer,
+      member.start,
+      member.end,
+    );
   }
 }
 

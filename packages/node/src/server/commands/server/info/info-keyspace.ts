@@ -3,6 +3,7 @@ import { DATABASES, type KeyspaceApi } from "@ferrite/storage";
 import type { ServerView } from "../../server-view.ts";
 import type { InfoLine } from "./printed-section.ts";
 import { tieringHitRate } from "../../tiering-hit-rate.ts";
+import { hasRedis812 } from "../../../../engine/replay/level-rules.ts";
 
 export function tieringLines(server: ServerView): readonly InfoLine[] {
   const facts = server.replica.tiering();
@@ -36,6 +37,7 @@ export function keyspaceLines({ replica }: ServerView): readonly InfoLine[] {
 export function databaseLines(
   keyspace: KeyspaceApi,
   averageTtlMsOf: (database: number) => number,
+  featureLevel?: number,
 ): readonly InfoLine[] {
   const lines: InfoLine[] = [];
   for (let database = 0; database < DATABASES; database++) {
@@ -43,7 +45,9 @@ export function databaseLines(
     if (keys === 0) continue;
     const expires = keyspace.volatileSizeOf(database);
     const averageTtlMs = Math.round(averageTtlMsOf(database));
-    lines.push([`db${database}`, `keys=${keys},expires=${expires},avg_ttl=${averageTtlMs}`]);
+    const subexpiry = `,subexpiry=${keyspace.deadlines.calendar.countOf(database)}`;
+    const line = `keys=${keys},expires=${expires},avg_ttl=${averageTtlMs}`;
+    lines.push([`db${database}`, hasRedis812(featureLevel) ? line + subexpiry : line]);
   }
   return lines;
 }

@@ -34,6 +34,7 @@ function clientLines(server: ServerView): readonly InfoLine[] {
     ["blocked_clients", blocked],
     ["tracking_clients", server.tracking.clients.size],
     ["clients_in_timeout_table", 0],
+    ["total_blocking_keys", server.replica.awaitedKeyCount()],
     ["tls_connected_clients", server.tls.connectedClients],
   ];
 }

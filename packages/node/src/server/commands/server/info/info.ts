@@ -35,7 +35,9 @@ const SECTIONS_IN_SCRIPTS: readonly InfoSection<ScriptContext>[] = [
   // Scripts check the role to be sure of current data. A read-only script may run on a lagging node, so it gets none.
   section("Replication", ({ isReadOnly }) => (isReadOnly ? [] : [["role", "master"]])),
   section("Cluster", ({ slots }) => [["cluster_enabled", Number(slots?.isSharded === true)]]),
-  section("Keyspace", ({ keyspace }) => databaseLines(keyspace, () => 0)),
+  section("Keyspace", ({ keyspace, featureLevel }) =>
+    databaseLines(keyspace, () => 0, featureLevel),
+  ),
 ];
 
 const printedSections = new Map<string, PrintedSection>();

@@ -1,11 +1,11 @@
 /**
- * Field expiry. A hash with expiring fields is listed in the calendar, and has two additional trees with one element
- * per expiring field:
+ * The deadlines of hash fields and set members. A collection with expiring elements is listed in the calendar, and has two additional
+ * trees with one record per expiring element:
  *
- *   hash of the field, field → deadline 48 bits
- *   deadline, hash of the field, field
+ *   hash of the name, name → deadline 48 bits
+ *   deadline, hash of the name, name
  *
- * Other hashes have no such overhead.
+ * Other collections have no such overhead.
  */
 import { PrefixedKey, HASH_PREFIX_BYTES, HashedKey } from "../hashed-tree.ts";
 import { DATABASES, PARTITIONS } from "../../entries/entry-layout.ts";
@@ -13,9 +13,9 @@ import { KeyspaceError } from "../../entries/errors.ts";
 import type { LiveEntries } from "../../entries/live-entries.ts";
 import type { EntryRef, ByteRange } from "../../entries/ports.ts";
 import { PageTree } from "../../pages/page-tree.ts";
-import { calendarPage, type Pages } from "../../pages/pages.ts";
-import { checkTree } from "../../pages/whole-tree.ts";
-import { TREE_ROOT_BYTES, TreeRoot } from "../../pages/tree-root.ts";
+import { KeyList, type Pages } from "../../pages/pages.ts";
+import { DatabaseTrees } from "../../pages/database-trees.ts";
+import { TreeRoot } from "../../pages/tree-root.ts";
 import type { CollectionEntries, TreesInValue } from "../collection-entries.ts";
 
 /** Unix ms below 2^48, big-endian. */
@@ -53,18 +53,24 @@ function writeTime(buffer: Buffer, timeMs: number): void {
 }
 
 /**
- * An index of all hashes with expiring fields, ordered by their earliest deadline, so that the leader finds due fields without a scan. It
+ * An index of all collections with expiring elements, ordered by their earliest deadline, so that the leader finds due elements without a scan. It
  * is a replicated tree like those of collections, with these keys:
  *
  *   | earliest deadline 48 bits | key |
  *
  * Each database has its own tree.
  */
-export class FieldCalendar {
+export class Calendar {
+  /**
+   * Whether every collection with expiring elements must be listed. Up to release 0.3.0, RESTORE could leave a hash out. While this is off,
+   * that still happens and is tolerated, so that all replicas of such a log have the same pages.
+   */
+  listsAll = true;
+  readonly trees: DatabaseTrees;
   readonly #live: LiveEntries;
   readonly #pages: Pages;
   readonly #tree: PageTree;
-  readonly #root: TreeRoot = new TreeRoot();
+  readonly #root: TreeRoot;
   readonly #listing: TimedKey = new TimedKey();
   #emptyAtChanges = -1;
   #nextDue: readonly [database: number, rank: number] = [0, 0];
@@ -72,56 +78,55 @@ export class FieldCalendar {
   constructor(live: LiveEntries, pages: Pages) {
     this.#live = live;
     this.#pages = pages;
-    this.#tree = new PageTree(pages, {
-      element: "key",
-      keyBytesMin: TIME_BYTES,
-      leafBytesMax: 1000,
-    });
+    const shape = { element: "key", keyBytesMin: TIME_BYTES, leafBytesMax: 1000 } as const;
+    this.trees = new DatabaseTrees(pages, KeyList.Calendar, shape);
+    this.#tree = this.trees.tree;
+    this.#root = this.trees.root;
   }
 
-  /** True if no field expires. Every linearizable read checks this, so the result is cached until a page is created or freed. */
+  /** True if no element expires. Every linearizable read checks this, so the result is cached until a page is created or freed. */
   get isEmpty(): boolean {
     const { count, changes } = this.#pages;
     if (count === 0 || changes === this.#emptyAtChanges) return true;
     for (let database = 0; database < DATABASES; database += 1) {
-      if (this.#load(database).count > 0) return false;
+      if (this.trees.load(database).count > 0) return false;
     }
     this.#emptyAtChanges = changes;
     return true;
   }
 
-  /** Records that a hash's earliest deadline changed from `beforeMs` to `afterMs`. 0 means none. */
+  /** Records that a collection's earliest deadline changed from `beforeMs` to `afterMs`. 0 means none. */
   move(ref: EntryRef, beforeMs: number, afterMs: number): void {
     if (beforeMs === afterMs) return;
     if (this.#pages.growth.isOn)
       return this.#pages.growth.without(() => this.move(ref, beforeMs, afterMs));
     const database = this.#live.store.entries.databaseOf(ref);
-    this.#load(database);
+    this.trees.load(database);
     if (beforeMs !== 0) {
       const old = this.#listingOf(ref, beforeMs);
       this.#tree.delete(this.#root, old.buffer, old.start, old.end);
     }
     if (afterMs !== 0) this.#tree.put(this.#root, this.#listingOf(ref, afterMs), null);
-    this.#save(database);
+    this.trees.save(database);
+    this.#emptyAtChanges = -1;
   }
 
-  /** Swaps the trees of two databases. */
+  /** The number of keys of a database that have expiring elements. */
+  countOf(database: number): number {
+    return this.trees.load(database).count;
+  }
+
   exchange(first: number, second: number): void {
-    this.#pages.growth.without(() => {
-      const { id, height, count } = this.#load(first);
-      this.#load(second);
-      this.#save(first);
-      Object.assign(this.#root, { id, height, count });
-      this.#save(second);
-    });
+    this.trees.exchange(first, second);
+    this.#emptyAtChanges = -1;
   }
 
-  /** Visits hashes that have expired fields, until `visit` returns false. With `continues`, it begins where the last call has ended. */
+  /** Visits the keys that have expired elements, until `visit` returns false. With `continues`, it begins where the last call has ended. */
   visitDue(nowMs: number, continues: boolean, visit: (ref: EntryRef) => boolean): void {
     let [database, rank] = continues ? this.#nextDue : [0, 0];
     this.#nextDue = [0, 0];
     for (; database < DATABASES; database += 1, rank = 0) {
-      for (const { count } = this.#load(database); rank < count; rank += 1) {
+      for (const { count } = this.trees.load(database); rank < count; rank += 1) {
         this.#tree.seek(this.#root, rank);
         const { buffer, keyStart, keyEnd } = this.#tree.at;
         if (timeAt(buffer, keyStart) >= nowMs) break;
@@ -132,25 +137,10 @@ export class FieldCalendar {
     }
   }
 
-  /** Throws TREE_BROKEN if a tree is corrupt. Returns the number of pages. */
-  checkPages(): number {
-    let pages = 0;
-    for (let database = 0; database < PARTITIONS; database += 1) {
-      const page = this.#pages.lookup(calendarPage(database));
-      if (page === 0) continue;
-      const isWhole = this.#pages.live.store.entries.valueLength(page) === TREE_ROOT_BYTES;
-      if (!isWhole || this.#load(database).count === 0) {
-        throw new KeyspaceError("TREE_BROKEN", "the calendar of fields is cut");
-      }
-      pages += checkTree(this.#pages, this.#tree.shape, this.#root) + 1;
-    }
-    return pages;
-  }
-
-  /** Throws TREE_BROKEN unless each record names a hash and its earliest deadline. All trees must already be validated. */
+  /** Throws TREE_BROKEN unless each record names a key and its earliest deadline. All trees must already be validated. */
   checkListings(earliestOf: (ref: EntryRef) => number): void {
     for (let database = 0; database < PARTITIONS; database += 1) {
-      const root = this.#load(database);
+      const root = this.trees.load(database);
       for (let rank = 0; rank < root.count; rank += 1) {
         this.#tree.seek(root, rank);
         const { buffer, keyStart, keyEnd } = this.#tree.at;
@@ -158,17 +148,17 @@ export class FieldCalendar {
         if (ref === 0 || earliestOf(ref) !== timeAt(buffer, keyStart)) {
           throw new KeyspaceError(
             "TREE_BROKEN",
-            "a hash is listed whose fields do not expire then",
+            "a key is listed whose elements do not expire then",
           );
         }
       }
     }
   }
 
-  /** Whether this hash is listed under its earliest deadline. */
+  /** Whether this key is listed under its earliest deadline. */
   has(ref: EntryRef, earliestMs: number): boolean {
     const { buffer, start, end } = this.#listingOf(ref, earliestMs);
-    const root = this.#load(this.#live.store.entries.databaseOf(ref));
+    const root = this.trees.load(this.#live.store.entries.databaseOf(ref));
     return this.#tree.find(root, buffer, start, end);
   }
 
@@ -184,32 +174,12 @@ export class FieldCalendar {
     const end = start + entries.keyLength(ref);
     return this.#listing.set(timeMs, entries.keyBuffer(ref), start, end);
   }
-
-  #load(database: number): TreeRoot {
-    const page = this.#pages.lookup(calendarPage(database));
-    const { entries } = this.#pages.live.store;
-    if (page === 0) this.#root.clear();
-    else this.#root.read(entries.valueBuffer(page), entries.valueStart(page));
-    return this.#root;
-  }
-
-  #save(database: number): void {
-    const id = calendarPage(database);
-    if (this.#root.count === 0) {
-      if (this.#pages.lookup(id) !== 0) this.#pages.free(id);
-      return;
-    }
-    this.#emptyAtChanges = -1;
-    const page = this.#pages.openKnown(id, TREE_ROOT_BYTES);
-    const { entries } = this.#pages.live.store;
-    this.#root.write(entries.valueBuffer(page), entries.valueStart(page));
-  }
 }
 
-const PLACE_BY_FIELD = 1;
+const PLACE_BY_NAME = 1;
 const PLACE_BY_TIME = 2;
 
-/** Creates the two deadline trees: by field and by time. */
+/** Creates the two deadline trees: by name and by time. */
 export function deadlineTrees(entries: CollectionEntries): readonly [PageTree, PageTree] {
   return [
     new PageTree(entries.pages, {
@@ -228,13 +198,13 @@ export function deadlineTrees(entries: CollectionEntries): readonly [PageTree, P
   ];
 }
 
-/** Operates on the hash last passed to `open`. Fields are identified by their keys in the field tree, which include the hash. */
-export class FieldDeadlines {
+/** Operates on the collection last passed to `open`. Elements are identified by their keys in its tree, which include the hash. */
+export class ElementDeadlines {
   readonly #trees: TreesInValue;
-  readonly #calendar: FieldCalendar;
-  readonly #byField: PageTree;
+  readonly #calendar: Calendar;
+  readonly #byName: PageTree;
   readonly #byTime: PageTree;
-  readonly #fieldRoot: TreeRoot = new TreeRoot();
+  readonly #nameRoot: TreeRoot = new TreeRoot();
   readonly #timeRoot: TreeRoot = new TreeRoot();
   readonly #timed: TimedKey = new TimedKey();
   readonly #name: HashedKey;
@@ -242,27 +212,27 @@ export class FieldDeadlines {
   earliestMs = 0;
   readonly #time = { buffer: Buffer.alloc(TIME_BYTES), start: 0, end: TIME_BYTES };
 
-  /** `trees` covers all trees of the value, starting with the field tree. */
-  constructor(entries: CollectionEntries, trees: TreesInValue, calendar: FieldCalendar) {
+  /** `trees` covers all trees of the value, starting with that of the elements. */
+  constructor(entries: CollectionEntries, trees: TreesInValue, calendar: Calendar) {
     this.#trees = trees;
     this.#calendar = calendar;
-    [this.#byField, this.#byTime] = deadlineTrees(entries);
+    [this.#byName, this.#byTime] = deadlineTrees(entries);
     this.#name = new HashedKey(entries.live.hasher);
   }
 
   open(ref: EntryRef): this {
-    this.#trees.read(ref, PLACE_BY_FIELD, this.#fieldRoot);
+    this.#trees.read(ref, PLACE_BY_NAME, this.#nameRoot);
     this.#trees.read(ref, PLACE_BY_TIME, this.#timeRoot);
     this.#findEarliest();
     return this;
   }
 
-  /** The number of fields with a deadline. */
+  /** The number of elements with a deadline. */
   get count(): number {
-    return this.#fieldRoot.count;
+    return this.#nameRoot.count;
   }
 
-  /** Counts the expired fields. Like a key, a field is still valid during the millisecond of its deadline. */
+  /** Counts the expired elements. Like a key, an element is still valid during the millisecond of its deadline. */
   expired(nowMs: number): number {
     if (this.earliestMs >= nowMs) return 0;
     const { buffer, start, end } = this.#timed.set(nowMs, this.#time.buffer, 0, 0);
@@ -270,13 +240,13 @@ export class FieldDeadlines {
     return this.#byTime.at.rank;
   }
 
-  /** Returns a field's deadline, or 0 if it has none. */
+  /** Returns an element's deadline, or 0 if it has none. */
   of(name: Uint8Array, start: number, end: number): number {
-    if (!this.#byField.find(this.#fieldRoot, name, start, end)) return 0;
-    return timeAt(this.#byField.at.buffer, this.#byField.at.valueStart);
+    if (!this.#byName.find(this.#nameRoot, name, start, end)) return 0;
+    return timeAt(this.#byName.at.buffer, this.#byName.at.valueStart);
   }
 
-  /** Sets a field's deadline, or removes it for 0. */
+  /** Sets an element's deadline, or removes it for 0. */
   change(ref: EntryRef, name: ByteRange, timeMs: number): void {
     const { buffer, start, end } = name;
     const oldMs = this.of(buffer, start, end);
@@ -285,12 +255,12 @@ export class FieldDeadlines {
       const old = this.#timed.set(oldMs, buffer, start, end);
       this.#byTime.delete(this.#timeRoot, old.buffer, old.start, old.end);
     }
-    // The cursor of the tree by field is still where `of` has left it.
-    if (timeMs === 0) this.#byField.removeFound(this.#fieldRoot);
+    // The cursor of the tree by name is still where `of` has left it.
+    if (timeMs === 0) this.#byName.removeFound(this.#nameRoot);
     else {
       writeTime(this.#time.buffer, timeMs);
-      if (oldMs === 0) this.#byField.addKey(this.#fieldRoot, name, this.#time);
-      else this.#byField.replace(this.#fieldRoot, this.#time);
+      if (oldMs === 0) this.#byName.addKey(this.#nameRoot, name, this.#time);
+      else this.#byName.replace(this.#nameRoot, this.#time);
       const timed = this.#timed.set(timeMs, buffer, start, end);
       if (!this.#byTime.findNearEnd(this.#timeRoot, timed))
         this.#byTime.addKey(this.#timeRoot, timed, null);
@@ -298,18 +268,18 @@ export class FieldDeadlines {
     this.#save(ref);
   }
 
-  /** Removes the `count` earliest deadlines, and passes their fields to `visit`. */
+  /** Removes the `count` earliest deadlines, and passes their elements to `visit`. */
   takeFirst(ref: EntryRef, count: number, visit: (name: ByteRange) => void): void {
     for (let rank = 0; rank < count; rank += 1) {
       const name = this.#nameAt(rank);
-      this.#byField.delete(this.#fieldRoot, name.buffer, name.start, name.end);
+      this.#byName.delete(this.#nameRoot, name.buffer, name.start, name.end);
       visit(name);
     }
     this.#byTime.remove(this.#timeRoot, 0, count);
     this.#save(ref);
   }
 
-  /** Applies `rankOf` to the `count` fields that expire first, and returns the sorted results. */
+  /** Applies `rankOf` to the `count` elements that expire first, and returns the sorted results. */
   ranksOfFirst(count: number, rankOf: (name: ByteRange) => number): Float64Array {
     return Float64Array.from({ length: count }, (_, rank) => rankOf(this.#nameAt(rank))).sort();
   }
@@ -321,7 +291,7 @@ export class FieldDeadlines {
   }
 
   #save(ref: EntryRef): void {
-    this.#trees.write(ref, PLACE_BY_FIELD, this.#fieldRoot);
+    this.#trees.write(ref, PLACE_BY_NAME, this.#nameRoot);
     this.#trees.write(ref, PLACE_BY_TIME, this.#timeRoot);
     const beforeMs = this.earliestMs;
     this.#findEarliest();
