@@ -119,7 +119,7 @@ type Reader = (keyspace: Keyspace, ref: number) => readonly [read: number, lengt
 const READERS: Readonly<Partial<Record<number, Reader>>> = {
   [ValueType.Set]({ sets }, ref) {
     let count = 0;
-    const set = sets.open(ref);
+    const set = sets.open(ref, 0);
     while (set.next()) count += set.end >= set.start ? 1 : NaN;
     return [count, set.length];
   },

@@ -84,3 +84,14 @@ export async function pause(delayMs: number, stop?: AbortSignal): Promise<void> 
   await (stop === undefined ? late.promise : untilStopped(late.promise, stop));
   clearTimeout(timer);
 }
+
+/** Returns a function that runs each piece of work after the one before it has ended. */
+export function inTurns(): <T>(work: () => Promise<T>) => Promise<T> {
+  let turn: Promise<unknown> = Promise.resolve();
+  return (work) => {
+    const done = turn.then(work);
+    // The caller receives the error. The next piece only waits for its turn.
+    turn = done.catch(() => undefined);
+    return done;
+  };
+}

@@ -151,7 +151,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --compare", () => {
 });
 
 test.each([
-  ["--cutover --scan", "which a cutover needs"],
+  ["--scan --psync-command other", "does not use PSYNC"],
   ["--cutover --follow", "use --cutover-when FILE"],
   ["--compare --cutover", "--compare copies nothing"],
   ["--pause-timeout 1000", "needs --cutover"],

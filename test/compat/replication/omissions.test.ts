@@ -39,6 +39,12 @@ describe.skipIf(missingRedisOrValkey() !== null)("a replica that would lack data
 
   test.each([
     ["Redis", "CF.ADD later x", "1 cuckoo filter", REDIS_SERVER],
+    [
+      "Redis",
+      "SADDEX later EX 100 MEMBERS 1 x",
+      "the expiry of the members of 1 set",
+      REDIS_SERVER,
+    ],
     ["Valkey", "VADD later VALUES 2 1 2 x", "1 vector set", VALKEY_SERVER],
   ])(
     "is disconnected if it is %s and the node runs %s, and cannot resume",

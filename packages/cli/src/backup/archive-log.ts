@@ -8,7 +8,7 @@ import type { ConnectionFlags } from "../connection/connection-options.ts";
 import type { NodeSession } from "../connection/node-session.ts";
 import { withSession } from "../connection/operator-login.ts";
 import { nullOnFailure } from "../errors.ts";
-import { BYTES } from "../import/import-session.ts";
+import { BYTES } from "../import/sessions.ts";
 import type { World } from "../world.ts";
 import { ArchiveContents } from "./archive-contents.ts";
 import { succeeds, type ArchiveBackups, type Pause } from "./backup-schedule.ts";

@@ -15,7 +15,7 @@ import { unsupportedReply, type NodeSession } from "../connection/node-session.t
 import { openSession } from "../connection/operator-login.ts";
 import { mapDecoder, type Decoded } from "../connection/resp-value.ts";
 import { CliError, expected } from "../errors.ts";
-import { BYTES } from "../import/import-session.ts";
+import { BYTES } from "../import/sessions.ts";
 import { pause } from "../stop-signal.ts";
 import type { World } from "../world.ts";
 import type { Base } from "./archive.ts";

@@ -203,6 +203,8 @@ function fields(
     leftOutLibraries: omissions.others.library,
     streamsWithoutIdempotentIds: omissions.others.idempotentIds,
     streamsWithoutReleasedEntries: omissions.others.releasedEntries,
+    setsWithoutMemberExpiry: omissions.others.memberExpiry,
+    keysWithoutBlessing: omissions.others.blessing,
   };
 }
 

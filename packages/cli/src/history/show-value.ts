@@ -92,7 +92,7 @@ function visitItems({ value, encoded }: PastValue, add: (item: Item) => void): v
   const visitor: ValueVisitor = {
     string: (bytes) => add({ value: bytes }),
     element: (buffer, start, end) => add({ value: buffer.subarray(start, end) }),
-    member: (member) => add({ member }),
+    member: (member, atMs) => add({ member, expires: atMs === 0 ? undefined : expiryText(atMs) }),
     scored: (member, score) =>
       add({ member, score: Number.isFinite(score) ? score : String(score) }),
     field: (field, bytes, atMs) =>

@@ -124,12 +124,18 @@ export class UndoPlan {
   /** The value that the key gets. Null means that it is deleted, also if its earlier value has expired by now. */
   valueOf({ saved }: PlannedKey): PastValue | null {
     if (saved === null || this.hasExpired(saved)) return null;
-    const { type, expireAtMs, startBytes, lengthBytes } = saved;
+    const { type, expireAtMs, isBlessed, startBytes, lengthBytes } = saved;
     const bytes = lengthBytes === 0 ? Buffer.alloc(0) : this.#spool.readAt(startBytes, lengthBytes);
     if (crc32(bytes) !== saved.checksum)
       throw new CliError("damaged", `a temporary file in ${tmpdir()} is corrupt`);
     const isString = type === "string";
-    return { type, expireAtMs, value: isString ? bytes : null, encoded: isString ? null : bytes };
+    return {
+      type,
+      expireAtMs,
+      isBlessed,
+      value: isString ? bytes : null,
+      encoded: isString ? null : bytes,
+    };
   }
 
   hasExpired(saved: PlannedKey["saved"]): boolean {
@@ -277,10 +283,11 @@ export class UndoPlan {
       key.changedMs = timeMs;
       if (value === null) continue;
       const bytes = value.value ?? value.encoded!;
-      const { type, expireAtMs } = value;
+      const { type, expireAtMs, isBlessed } = value;
       key.saved = {
         type,
         expireAtMs,
+        isBlessed,
         startBytes: this.#spool.sizeBytes,
         lengthBytes: bytes.length,
         checksum: crc32(bytes),

@@ -1,11 +1,11 @@
 /** Writes the earlier values of `ferrite undo` through the importer's channel, and reports the outcome for each key. */
-import type { PastValue } from "@ferrite/node/backup";
 import type { Word } from "../connection/resp-value.ts";
 import { CliError } from "../errors.ts";
-import { DatabaseSessions } from "../import/database-sessions.ts";
-import { isWrittenWhole, keyRequest, type Writable } from "../import/key-request.ts";
+import { openCluster } from "../import/cluster-topology.ts";
+import { isWrittenWhole, type Writable } from "../import/key-request.ts";
+import { buildHidden, wholeRequests } from "../import/key-writer.ts";
 import { keyOfId, toBytes } from "../import/keys.ts";
-import { ChannelWriter, ImportChannel, type Write } from "../import/replay/import-channel.ts";
+import { ImportChannel, type Write } from "../import/replay/import-channel.ts";
 import { listenForStop, pause } from "../stop-signal.ts";
 import { wordText } from "../terminal/key-text.ts";
 import { printable } from "../terminal/table.ts";
@@ -94,14 +94,10 @@ class Rounds {
       return;
     }
     using signals = listenForStop(world.process, { ignoreInterrupt: false });
-    using cluster = await DatabaseSessions.openCluster(world, this.#flags);
+    using cluster = await openCluster(world, this.#flags);
     plan.importId = undoId(plan.replay.endMs, subject);
-    const channel = await ImportChannel.open(cluster, { undoId: plan.importId });
-    try {
-      await this.#writeAll(channel, signals.stop);
-    } finally {
-      await channel.close();
-    }
+    await using channel = await ImportChannel.open(cluster, plan.importId);
+    await this.#writeAll(channel, signals.stop);
   }
 
   async #writeAll(channel: ImportChannel, stop: AbortSignal): Promise<void> {
@@ -174,10 +170,10 @@ class Rounds {
     if (key.refusal !== null) return "refused";
     if (key.isWritten) {
       const { database, name } = keyOfId(key.id);
-      const hasNoFieldLeft =
-        key.saved?.type === "hash" &&
-        owner?.state.hasNoFieldLeft(database, toBytes(name), plan.replay.endMs) === true;
-      return hasNoFieldLeft ? "expired" : this.#sent.get(key)!;
+      const hasNoElementLeft =
+        (key.saved?.type === "hash" || key.saved?.type === "set") &&
+        owner?.state.hasNoElementLeft(database, toBytes(name), plan.replay.endMs) === true;
+      return hasNoElementLeft ? "expired" : this.#sent.get(key)!;
     }
     const keeps = key.laterWork !== null && this.#flags.overwrite !== true;
     const isAbsent = key.saved === null || plan.hasExpired(key.saved);
@@ -209,19 +205,17 @@ class Rounds {
     const { database, name } = keyOfId(key.id);
     const value = this.#plan.valueOf(key);
     if (value === null) return [["UNLINK", toBytes(name)]];
-    const writable = writableOf(toBytes(name), value);
+    const writable = {
+      ...value,
+      database,
+      name: toBytes(name),
+      kind: value.type as Writable["kind"],
+    };
     // The parts of a vector set would be quantized again.
     if (isWrittenWhole(writable) || value.type === "vectorset")
-      return [keyRequest(writable, "replace")!];
-    return this.#built.getOrInsert(
-      key,
-      await new ChannelWriter(channel, database).buildHidden(writable),
-    );
+      return wholeRequests(writable, "replace");
+    return this.#built.getOrInsert(key, await buildHidden(channel, writable, "replace"));
   }
-}
-
-function writableOf(name: Buffer, { type, ...value }: PastValue): Writable {
-  return { ...value, name, kind: type as Writable["kind"] };
 }
 
 function describe(request: RequestRow): string {

@@ -6,32 +6,22 @@ import { ByteSource } from "../rdb/byte-source.ts";
 import { keyText } from "../terminal/key-text.ts";
 import { printable } from "../terminal/table.ts";
 import type { World } from "../world.ts";
-import {
-  checkFile,
-  copyFile,
-  snapshotOptions,
-  damaged,
-  findRdbFile,
-  type CopyOptions,
-  type Sessions,
-  type RdbFile,
-} from "./copy-file.ts";
-import { requireNoConflicts, type DatabaseSessions } from "./database-sessions.ts";
-import { ImportReport } from "./import-report.ts";
-import { firstKeys, toBytes, DATABASES } from "./keys.ts";
-import { runLibraryCommand } from "./key-writer.ts";
-import { channelSessions, ImportChannel } from "./replay/import-channel.ts";
+import { requireNoConflicts, type Cluster } from "./cluster-topology.ts";
+import { copyFile, damaged, findRdbFile, type ImportJob, type RdbFile } from "./copy-file.ts";
+import { firstKeys, toBytes } from "./keys.ts";
+import { runLibraryCommand } from "./libraries.ts";
+import { ImportChannel, type Target } from "./replay/import-channel.ts";
+import { KeySet } from "./replay/key-set.ts";
 import {
   INDEX_COMMAND,
-  isReplayed,
   isWrite,
   loadFactsOf,
   Replayer,
   SWEEPING,
-  plainWrites,
-  type FactsOf,
+  sweepsSelection,
 } from "./replay/replayer.ts";
-import { StreamReader, type StreamCommand, type Unit } from "./replay/stream-reader.ts";
+import { StreamReader, type StreamCommand } from "./replay/stream-reader.ts";
+import type { Selection } from "./selection.ts";
 
 const PIECE_BYTES = 256 * 1024;
 /** The auxiliary fields at the start of a snapshot fit into this many bytes. */
@@ -147,22 +137,55 @@ export async function hasCommands(source: ByteSource): Promise<boolean> {
   return rest.length > 0 && "*#".includes(rest.toString("latin1"));
 }
 
-/** Passes the commands after each file's snapshot to `take`. @throws CliError damaged */
-async function readParts(
+/**
+ * Only an import channel replays the commands. A dry run checks the snapshots, and without a target the files are only validated.
+ * @throws CliError
+ */
+export async function copyAppendOnly(
+  job: ImportJob,
   files: readonly InputFile[],
-  report: ImportReport,
-  readSnapshot: (
-    file: InputFile,
-    readRest: (source: ByteSource) => Promise<void>,
-  ) => Promise<unknown>,
-  take: (units: readonly Unit[]) => Promise<void> | void,
+  target: Target | null,
 ): Promise<void> {
+  const { cluster, selection, report } = job;
+  if (cluster !== null) await requireNoConflicts(cluster, job.onConflict);
+  const hasKeys = cluster !== null && (await cluster.allSizes()).size > 0;
+  const channel = target instanceof ImportChannel ? target : null;
+  const ownKeys = channel === null ? new KeySet() : await Replayer.readOwnKeys(channel);
+  const replayer = new Replayer({
+    ...job,
+    channel,
+    ownKeys,
+    factsOf: await loadFactsOf(),
+    onUncertain: ({ name }, reason) =>
+      report.leaveOut("notReplayed", toBytes(name), printable(reason)),
+  });
+  // An uncertain key has a wrong value, and nothing to copy the right one from.
+  const removeUncertain = async (): Promise<void> => {
+    await replayer.flush();
+    await channel?.remove(firstKeys(replayer.uncertain, Infinity));
+  };
+  const replay = async (command: StreamCommand, unit: number): Promise<void> => {
+    if (command.name === "function") {
+      if (channel !== null) await runLibraryCommand(channel, command.words, report);
+      report.changed++;
+    } else if (!SWEEPING.has(command.name)) {
+      if (!replayer.add(command, { atMs: Date.now(), unit })) leaveOutCommand(command, job);
+    } else if (sweepsSelection(command, selection)) {
+      requireSweepable(command, hasKeys, selection);
+      await removeUncertain();
+      if (channel !== null) await sweep(channel.cluster, command, selection);
+      report.changed++;
+    }
+  };
   for (const file of files) {
     const readRest = async (source: ByteSource): Promise<void> => {
       const reader = new StreamReader(source.offset);
       try {
-        while (!(await source.isAtEnd()))
-          await take(reader.read(await source.takeSome(PIECE_BYTES)));
+        while (!(await source.isAtEnd())) {
+          for (const { commands, offset } of reader.read(await source.takeSome(PIECE_BYTES)))
+            for (const command of commands.filter(isWrite)) await replay(command, offset);
+          await replayer.flush();
+        }
       } catch (error) {
         throw damaged(file, error);
       }
@@ -173,146 +196,41 @@ async function readParts(
         `${where}: the last command or transaction is truncated, or a length in it is corrupt; ${reader.unfinishedBytes} bytes were left out`,
       );
     };
-    await (file.hasSnapshot ? readSnapshot(file, readRest) : readRest(new ByteSource(file.open())));
+    if (!file.hasSnapshot) await readRest(new ByteSource(file.open()));
+    else await copyFile(job, file, target, { onKey: (key) => ownKeys.delete(key), readRest });
   }
-}
-
-/** Reads the files and writes nothing. A dry run passes its sessions. @throws CliError damaged, or refused for what `cluster` cannot take */
-export async function checkAppendOnly(
-  world: World,
-  files: readonly InputFile[],
-  options: CopyOptions,
-  cluster?: DatabaseSessions,
-  dryRun?: Sessions,
-): Promise<ImportReport> {
-  const report = new ImportReport(options.names);
-  const factsOf = await loadFactsOf();
-  const hasKeys = cluster !== undefined && (await requireNoConflicts(cluster, options.onConflict));
-  await readParts(
-    files,
-    report,
-    (file, readRest) => {
-      const reading = {
-        ...options,
-        ...snapshotOptions(options.onConflict, () => undefined),
-        readRest,
-      };
-      return dryRun === undefined
-        ? checkFile(world, file, reading, cluster, report)
-        : copyFile(world, file, reading, dryRun, report);
-    },
-    (units) => {
-      for (const command of units.flatMap(({ commands }) => commands).filter(isWrite)) {
-        if (SWEEPING.has(command.name)) requireNoOwnKeys(hasKeys, command);
-        else if (command.name !== "function") checkCommand(command, factsOf, report, cluster);
-        report.changed++;
-      }
-    },
-  );
-  return report;
-}
-
-function checkCommand(
-  command: StreamCommand,
-  factsOf: FactsOf,
-  report: ImportReport,
-  cluster?: DatabaseSessions,
-): void {
-  const words = plainWrites(command, 0).at(0);
-  if (words === undefined) return;
-  const facts = factsOf(words);
-  if (facts === null || facts.keys.length === 0) return leaveOutCommand(command, report);
-  cluster?.requireDatabase(command.database);
-  const key = words[facts.keys[0].index];
-  if (command.database >= DATABASES)
-    report.leaveOutOnce("changedElsewhere", key, String(command.database));
-  else if (!isReplayed(facts))
-    report.leaveOutOnce("notReplayed", key, `${command.name.toUpperCase()} cannot be replayed`);
+  await removeUncertain();
 }
 
 /** Reports a command that Ferrite does not know, or that names no key. */
-function leaveOutCommand({ name, words }: StreamCommand, report: ImportReport): void {
+function leaveOutCommand({ name, words, database }: StreamCommand, job: ImportJob): void {
+  const { selection, report } = job;
+  if (selection.databaseOf(database) === null) return;
   if (!INDEX_COMMAND.test(name))
     report.leaveOutOnce("command", words.at(1) ?? Buffer.alloc(0), printable(name.toUpperCase()));
   else if (name.includes("create")) report.leftOutSearchIndexes++;
 }
 
-function requireNoOwnKeys(hasKeys: boolean, { name }: StreamCommand): void {
+function requireSweepable({ name }: StreamCommand, hasKeys: boolean, selection: Selection): void {
+  if (name === "swapdb" && !selection.hasAllDatabases)
+    throw new CliError("refused", "the file has SWAPDB, so all of its databases must be imported");
   if (!hasKeys) return;
   const what = `the file has ${name.toUpperCase()}, which would also affect the cluster's own keys`;
   throw new CliError("refused", `${what}: import it into an empty cluster`);
 }
 
-/** @throws CliError */
-export async function copyAppendOnly(
-  world: World,
-  files: readonly InputFile[],
-  options: CopyOptions,
-  cluster: DatabaseSessions,
-): Promise<ImportReport> {
-  const report = new ImportReport(options.names);
-  const hasKeys = await requireNoConflicts(cluster, options.onConflict);
-  const factsOf = await loadFactsOf();
-  const channel = await ImportChannel.open(cluster);
-  try {
-    const ownKeys = await Replayer.readOwnKeys(channel);
-    const replayer = new Replayer({
-      channel,
-      report,
-      factsOf,
-      ownKeys,
-      onUncertain: ({ name }, reason) =>
-        report.leaveOut("notReplayed", toBytes(name), printable(reason)),
-    });
-    // An uncertain key has a wrong value, and nothing to copy the right one from.
-    const removeUncertain = async (): Promise<void> => {
-      await replayer.flush();
-      await channel.remove(firstKeys(replayer.uncertain, Infinity));
-    };
-    const replay = async (units: readonly Unit[]): Promise<void> => {
-      for (const { commands, offset } of units) {
-        for (const command of commands.filter(isWrite)) {
-          report.changed++;
-          if (command.name === "function")
-            await runLibraryCommand(cluster.first, command.words, report);
-          else if (SWEEPING.has(command.name)) {
-            requireNoOwnKeys(hasKeys, command);
-            await removeUncertain();
-            await sweep(cluster, command);
-          } else if (!replayer.add(command, { atMs: Date.now(), unit: offset }))
-            leaveOutCommand(command, report);
-        }
-      }
-      await replayer.flush();
-    };
-    const snapshot = {
-      ...options,
-      ...snapshotOptions(options.onConflict, (key) => void ownKeys.delete(key)),
-    };
-    const sessions = channelSessions(channel);
-    await readParts(
-      files,
-      report,
-      (file, readRest) => copyFile(world, file, { ...snapshot, readRest }, sessions, report),
-      replay,
-    );
-    await removeUncertain();
-  } finally {
-    report.leaveOutEvicted(await channel.close());
-  }
-  return report;
-}
-
 /** Runs FLUSHALL, FLUSHDB or SWAPDB on every shard. @throws CliError */
 async function sweep(
-  cluster: DatabaseSessions,
-  { name, words, database }: StreamCommand,
+  cluster: Cluster,
+  command: StreamCommand,
+  selection: Selection,
 ): Promise<void> {
-  if (name === "flushdb" && !cluster.hasDatabase(database)) return;
-  for (const shard of await cluster.shards(name === "flushdb" ? database : 0)) {
+  const database = command.name === "flushdb" ? selection.databaseOf(command.database)! : 0;
+  if (!cluster.topology.hasDatabase(database)) return;
+  for (const shard of cluster.shards(database)) {
     const { repeats } = shard;
-    await shard.askOne(...words);
-    if (name !== "swapdb" || shard.repeats === repeats) continue;
+    await shard.askOne(...command.words);
+    if (command.name !== "swapdb" || shard.repeats === repeats) continue;
     throw new CliError("refused", "SWAPDB may have run twice: empty the cluster and import again");
   }
 }

@@ -1,239 +1,130 @@
-/**
- * The connections to the cluster. Each database with keys gets its own connection, which never selects
- * another.
- */
+/** The nodes of the cluster into which keys are imported: the named node, or one node of each shard. */
+import type { HostPort } from "@ferrite/node/config";
+import { ALL_SLOTS } from "@ferrite/node/slots";
 import type { ConnectionFlags } from "../connection/connection-options.ts";
-import { Requester } from "../connection/node-session.ts";
-import {
-  endSession,
-  openImportSession,
-  BYTES,
-  retrying,
-  type RetryingSession,
-} from "./import-session.ts";
-import { readFields, RespError, type RespValue, type Word } from "../connection/resp-value.ts";
-import {
-  findShards,
-  openShardSession,
-  shardsOf,
-  readShardList,
-  type FoundShard,
-  type FoundShards,
-} from "../connection/shard-discovery.ts";
-import { CliError } from "../errors.ts";
+import type { NodeSession } from "../connection/node-session.ts";
+import { openSession, withSession } from "../connection/operator-login.ts";
+import { readFields, type BulkEncoding } from "../connection/resp-value.ts";
+import * as discovery from "../connection/shard-discovery.ts";
+import { CliError, unreachable } from "../errors.ts";
 import type { World } from "../world.ts";
-import { DATABASES, scanKeys } from "./keys.ts";
-import { keyOfRequest, type OnConflict } from "./key-request.ts";
-import { setTimeout as sleep } from "node:timers/promises";
-import { hasSlot, slotOf } from "@ferrite/node/slots";
+import type { OnConflict } from "./key-request.ts";
+import { DATABASES } from "./keys.ts";
+import { Selection } from "./selection.ts";
+import { BYTES, keyCount, ownerOf, Sessions } from "./sessions.ts";
+import type { Address, Primary, Topology } from "./sessions.ts";
 
-/** A node redirects as soon as it has given slots away, and its map names their new owner a little later. */
-const REDIRECT_DELAY_MS = 50;
-export const REDIRECTS_MAX = 1200;
+export type Cluster = Sessions<ClusterTopology>;
 
-type Request = readonly Word[];
+/** The caller must close the result. @throws CliError if the node or a shard is unreachable now */
+export async function openCluster(
+  world: World,
+  flags: ConnectionFlags,
+  selection: Selection = new Selection(),
+  notify = (text: string): void => world.complain(`ferrite: ${text}`),
+): Promise<Cluster> {
+  const { where, isSharded } = await withSession(world, flags, async (session) => {
+    const [hello] = await session.ask([["HELLO"]]);
+    return { where: session.where, isSharded: readFields(hello)?.get("mode") === "cluster" };
+  });
+  const found = isSharded ? await discovery.findShards(world, flags) : null;
+  const topology = new ClusterTopology(world, flags, where, found);
+  for (const shard of found?.shards ?? []) {
+    if (shard.slots.length > 0) (await discovery.openShardSession(world, shard)).close();
+  }
+  return new Sessions(topology, selection.inCluster(), notify);
+}
 
-/** Sends each request of an import to the shard that owns its key, and follows slots that move meanwhile. */
-export class ShardRouter extends Requester {
-  readonly where = "the sharded cluster";
+export class ClusterTopology implements Topology {
+  readonly kind: "server" | "cluster";
+  /** A shard is known by its ID, because any of its nodes serves it. The shard of the named node comes first. */
+  primaries: readonly Primary[] = [{ host: "", port: 0, slots: ALL_SLOTS }];
   readonly #world: World;
   readonly #flags: ConnectionFlags;
+  readonly #where: string;
+  /** The ID of the named node. */
   readonly #askedId: string | null;
-  readonly #sessions = new Map<number, Promise<RetryingSession>>();
-  #shards: readonly FoundShard[];
-  #revision: number;
+  readonly #informants = new Sessions<Topology>(this, new Selection(), () => undefined);
+  /** It includes the shards that have left. */
+  readonly #shards = new Map<string | undefined, discovery.FoundShard>();
+  #revision = -1;
 
-  constructor(world: World, flags: ConnectionFlags, { list, shards }: FoundShards) {
-    super();
+  constructor(
+    world: World,
+    flags: ConnectionFlags,
+    where: string,
+    found: discovery.FoundShards | null,
+  ) {
     this.#world = world;
     this.#flags = flags;
-    this.#shards = shards;
-    this.#revision = list.revision;
-    const asked = shards.find(({ id }) => id === list.shardId)?.nodes.at(0)?.name;
-    const members = list.shards.flatMap((shard) => shard.members);
-    this.#askedId = members.find(({ name }) => name === asked)?.id ?? null;
+    this.#where = found === null ? where : "the sharded cluster";
+    this.kind = found === null ? "server" : "cluster";
+    const asked = found?.shards.find(({ id }) => id === found.list.shardId)?.nodes.at(0)?.name;
+    const members = found?.list.shards.flatMap((shard) => shard.members);
+    this.#askedId = members?.find(({ name }) => name === asked)?.id ?? null;
+    if (found !== null) this.#take(found.list);
   }
 
-  /** A session with each shard that owns slots, or with every shard. @throws CliError if one is unreachable */
-  all(includesEmpty = false): Promise<readonly Requester[]> {
-    const owners = this.#shards.filter(({ slots }) => includesEmpty || slots.length > 0);
-    return Promise.all(owners.map(({ id }) => this.sessionOf(id)));
+  nameOf(address: Address | undefined): string {
+    return address?.id === undefined ? this.#where : `shard ${address.id}`;
   }
 
-  /** Requests for one key run in their order: after one is redirected, so are the later ones. */
-  async ask(requests: readonly Request[]): Promise<readonly RespValue[]> {
-    const replies: RespValue[] = [];
-    let left = [...requests.keys()];
-    for (let redirects = 0; left.length > 0; redirects++) {
-      if (redirects > REDIRECTS_MAX) {
-        throw new CliError(
-          "refused",
-          "the shards keep redirecting a key; see `ferrite shard list`",
-        );
-      }
-      const byOwner = Map.groupBy(left, (at) => this.ownerOf(keyOfRequest(requests[at])));
-      const askShard = async ([id, positions]: [number, number[]]): Promise<number[]> => {
-        const session = await this.sessionOf(id);
-        const { repeats } = session;
-        const own = await session.ask(positions.map((at) => requests[at]));
-        this.repeats += session.repeats - repeats;
-        for (const [index, at] of positions.entries()) replies[at] = own[index];
-        const moved = positions.filter((at) => isMoved(replies[at]));
-        if (moved.length > 0) await this.awaitMove(session);
-        return moved;
-      };
-      left = (await Promise.all(Array.from(byOwner, askShard))).flat();
+  connect({ id }: Address, encoding: BulkEncoding): Promise<NodeSession> {
+    const shard = this.#shards.get(id);
+    const options = { ...BYTES, encoding };
+    if (shard === undefined) return openSession(this.#world, this.#flags, options);
+    return discovery.openShardSession(this.#world, shard, options);
+  }
+
+  /** Takes the map of the first shard that replies. */
+  async refresh(): Promise<void> {
+    if (this.kind === "server") return;
+    for (const primary of this.primaries) {
+      const list = await discovery.readShardList(this.#informants.at(primary)).catch(unreachable);
+      if (list !== null && !(list instanceof CliError)) return this.#take(list);
     }
-    return replies;
+  }
+
+  locate(_announced: HostPort, slot: number): Address {
+    return ownerOf(this, slot);
   }
 
   close(): void {
-    for (const session of this.#sessions.values()) endSession(session);
-  }
-
-  /** The ID of the shard that has the key. */
-  ownerOf(key: Uint8Array): number {
-    const slot = slotOf(key);
-    return this.#shards.find(({ slots }) => hasSlot(slots, slot))!.id;
-  }
-
-  /** Reads the slot map after a shard has refused a key. @throws CliError */
-  async awaitMove(session: Requester): Promise<void> {
-    await sleep(REDIRECT_DELAY_MS);
-    await this.readMap(session);
-  }
-
-  async readMap(session: Requester): Promise<void> {
-    const list = await readShardList(session);
-    if (list === null || list.revision <= this.#revision) return;
-    this.#revision = list.revision;
-    this.#shards = shardsOf(list, this.#askedId, this.#flags);
-  }
-
-  sessionOf(id: number): Promise<RetryingSession> {
-    const find = (): FoundShard | undefined => this.#shards.find((shard) => shard.id === id);
-    return this.#sessions.getOrInsertComputed(id, () => {
-      const known = find()!;
-      return retrying(this.#world, () => openShardSession(this.#world, find() ?? known, BYTES));
-    });
-  }
-}
-
-function isMoved(reply: RespValue): boolean {
-  return reply instanceof RespError && reply.text.startsWith("MOVED ");
-}
-
-export class DatabaseSessions {
-  /** The connection to database 0 of the named node. */
-  readonly first: Requester;
-  readonly #open: (database: number) => Promise<RetryingSession>;
-  readonly #sessions = new Map<number, Promise<RetryingSession>>();
-  /** Null unless this is a sharded cluster. */
-  router: ShardRouter | null = null;
-
-  private constructor(
-    first: RetryingSession,
-    open: (database: number) => Promise<RetryingSession>,
-  ) {
-    this.first = first;
-    this.#open = open;
-    this.#sessions.set(0, Promise.resolve(first));
-  }
-
-  /**
-   * If the cluster is sharded, `of(0)` routes requests by their keys. The caller must close the result.
-   * @throws CliError if the node is unreachable now
-   */
-  static async openCluster(world: World, flags: ConnectionFlags): Promise<DatabaseSessions> {
-    const open = (database: number): Promise<RetryingSession> =>
-      openImportSession(world, flags, {}, database);
-    const sessions = new DatabaseSessions(await open(0), open);
-    try {
-      const [hello] = await sessions.first.ask([["HELLO"]]);
-      const found =
-        readFields(hello)?.get("mode") === "cluster" ? await findShards(world, flags) : null;
-      if (found !== null) sessions.router = new ShardRouter(world, flags, found);
-      await sessions.router?.all();
-      return sessions;
-    } catch (error) {
-      sessions.close();
-      throw error;
-    }
+    this.#informants.closeSessions();
   }
 
   hasDatabase(database: number): boolean {
-    return database < (this.router === null ? DATABASES : 1);
+    return database < (this.kind === "server" ? DATABASES : 1);
   }
 
   /** @throws CliError if the cluster cannot take keys of this database */
   requireDatabase(database: number): void {
-    if (this.router === null || database === 0 || database >= DATABASES) return;
-    throw new CliError(
-      "refused",
-      `the source has keys in database ${database}, but a sharded cluster has only database 0`,
-    );
+    if (this.hasDatabase(database) || database >= DATABASES) return;
+    const what = `the source has keys in database ${database}, but a sharded cluster has only database 0`;
+    throw new CliError("refused", `${what}: choose one with --db and --into-db`);
   }
 
-  /** @throws CliError, also if the database does not exist */
-  of(database: number): Promise<Requester> {
-    this.requireDatabase(database);
-    if (this.router !== null) return Promise.resolve(this.router);
-    return this.#sessions.getOrInsertComputed(database, this.#open);
-  }
-
-  /** The number of keys in each non-empty database. @throws CliError */
-  async sizes(): Promise<ReadonlyMap<number, number>> {
-    return databaseSizes((await this.router?.all()) ?? [this.first]);
-  }
-
-  /** The keys of all shards. See `scanKeys`. */
-  async *scan(database: number): AsyncGenerator<readonly string[]> {
-    for (const shard of await this.shards(database)) yield* scanKeys(shard);
-  }
-
-  /** A session with the database at each shard. @throws CliError */
-  async shards(database: number): Promise<readonly Requester[]> {
-    return (await this.router?.all()) ?? [await this.of(database)];
-  }
-
-  [Symbol.dispose](): void {
-    this.close();
-  }
-
-  close(): void {
-    this.router?.close();
-    for (const session of this.#sessions.values()) endSession(session);
+  #take(list: discovery.ShardList): void {
+    if (list.revision <= this.#revision) return;
+    this.#revision = list.revision;
+    const shards = discovery.shardsOf(list, this.#askedId, this.#flags);
+    for (const shard of shards) this.#shards.set(String(shard.id), shard);
+    this.primaries = shards
+      .toSorted((one, other) => Number(other.id === list.shardId) - Number(one.id === list.shardId))
+      .map(({ id, slots }) => ({ host: "", port: 0, id: String(id), slots }));
   }
 }
 
-/** The number of keys that the servers together have in each non-empty database. @throws CliError */
-export async function databaseSizes(
-  servers: readonly Requester[],
-): Promise<ReadonlyMap<number, number>> {
-  const sizes = new Map<number, number>();
-  for (const server of servers) {
-    const facts = await server.askText("INFO", "keyspace");
-    for (const [, database, keys] of facts.matchAll(/^db(\d+):keys=(\d+)/gm)) {
-      sizes.set(Number(database), (sizes.get(Number(database)) ?? 0) + Number(keys));
-    }
-  }
-  return sizes;
-}
-
-/** Writes that are replayed always overwrite keys in the cluster. Returns whether it has any. @throws CliError */
-export async function requireNoConflicts(
-  cluster: DatabaseSessions,
-  onConflict: OnConflict,
-): Promise<boolean> {
-  const size = keyCount(await cluster.sizes());
-  if (size === 0 || onConflict === "replace") return size > 0;
+/** Writes that are replayed always overwrite keys in the cluster. @throws CliError if it has selected keys and must keep them */
+export async function requireNoConflicts(cluster: Cluster, onConflict: OnConflict): Promise<void> {
+  if (onConflict === "replace") return;
+  let size = cluster.selection.hasPatterns ? 0 : keyCount(await cluster.sizes());
+  if (cluster.selection.hasPatterns)
+    for await (const { names } of cluster.scan()) size += names.length;
+  if (size === 0) return;
   throw new CliError(
     "refused",
     `the cluster has ${size === 1 ? "a key" : `${size} keys`}: empty it, or let the source's ` +
       "keys overwrite existing ones (`--on-conflict replace`)",
   );
-}
-
-export function keyCount(sizes: ReadonlyMap<number, number>): number {
-  return [...sizes.values()].reduce((sum, keys) => sum + keys, 0);
 }

@@ -4,11 +4,14 @@ import { ByteSource, RdbError } from "../rdb/byte-source.ts";
 import { RdbReader, type RdbKey } from "../rdb/rdb-reader.ts";
 import { ProgressLine } from "../terminal/progress-line.ts";
 import type { World } from "../world.ts";
-import type { DatabaseSessions } from "./database-sessions.ts";
-import { ImportReport } from "./import-report.ts";
+import type { Cluster } from "./cluster-topology.ts";
+import { counted, ImportReport } from "./import-report.ts";
 import type { OnConflict } from "./key-request.ts";
 import { VALUE_BYTES_MAX, DATABASES, type DatabaseKey } from "./keys.ts";
-import { writeLibraries, KeyWriter } from "./key-writer.ts";
+import { KeyWriter } from "./key-writer.ts";
+import { writeLibraries } from "./libraries.ts";
+import { ImportChannel, type Target } from "./replay/import-channel.ts";
+import type { Selection } from "./selection.ts";
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { systemProblem } from "@ferrite/node/text-files";
@@ -65,27 +68,18 @@ function unreadable(path: string, error: unknown): CliError {
   return badArgument(`${path} ${reason}; ${fix}`, { cause: error });
 }
 
-interface Reading {
-  readonly source: ByteSource;
-  readonly options: CopyOptions;
+/** What every kind of import needs. */
+export interface ImportJob {
+  readonly world: World;
+  /** Null only in a dry run without a cluster. */
+  readonly cluster: Cluster | null;
+  readonly selection: Selection;
+  readonly onConflict: OnConflict;
   readonly report: ImportReport;
-  readonly sink: (keys: readonly RdbKey[]) => Promise<void> | void;
-  readonly verb: string;
 }
 
-export type Sessions = Pick<DatabaseSessions, "first" | "of">;
-
-export interface CopyOptions {
-  /** The sessions write nothing. */
-  readonly dryRun?: boolean;
-  readonly onConflict: OnConflict;
-  /** The policy for function libraries, if it differs from that for keys. */
-  readonly onLibraryConflict?: OnConflict;
-  /** How many skipped keys are listed for each reason. */
-  readonly names: number;
-  /** Writes follow the snapshot and may renew its keys, so expired keys are imported too. */
-  readonly keepsExpired?: boolean;
-  /** Is called for each key that is imported. */
+export interface CopyHooks {
+  /** Is set if writes follow the snapshot. Its keys then overwrite others, and expired ones are imported, because a write may renew them. */
   readonly onKey?: (key: DatabaseKey) => void;
   /** Receives the auxiliary fields of the file. */
   readonly onFacts?: (facts: ReadonlyMap<string, string>) => void;
@@ -93,101 +87,52 @@ export interface CopyOptions {
   readonly readRest?: (source: ByteSource) => Promise<void>;
 }
 
-/** The options for a snapshot that is followed by writes. */
-export function snapshotOptions(
-  onConflict: OnConflict,
-  onKey: (key: DatabaseKey) => void,
-): Omit<CopyOptions, "names"> {
-  return { onConflict: "replace", onLibraryConflict: onConflict, keepsExpired: true, onKey };
+/** The job for a first pass, whose counts are not reported. */
+export function withoutReport<J extends ImportJob>(job: J): J {
+  return { ...job, report: new ImportReport(0) };
 }
 
-/** Reads the whole file and writes nothing. @throws CliError damaged, or refused for a database that `cluster` lacks */
-export async function checkFile(
-  world: World,
-  file: RdbFile,
-  options: CopyOptions,
-  cluster?: DatabaseSessions,
-  report: ImportReport = new ImportReport(options.names),
-): Promise<ImportReport> {
-  const source = new ByteSource(file.open());
-  const count = (keys: readonly RdbKey[]): void => {
-    for (const { database } of keys) cluster?.requireDatabase(database);
-    report.written += keys.length;
-  };
-  const reading = { source, options, report, sink: count, verb: "read" };
-  const libraries = await readFile(world, file, reading);
-  report.libraries = libraries.length;
-  await options.readRest?.(source);
-  return report;
-}
-
-/** @throws CliError that says how many keys were written before it */
+/** Without a target, it only validates the file. @throws CliError, which says how many keys were written before it */
 export async function copyFile(
-  world: World,
+  job: ImportJob,
   file: RdbFile,
-  options: CopyOptions,
-  cluster: Sessions,
-  report: ImportReport = new ImportReport(options.names),
-): Promise<ImportReport> {
-  const { onConflict, onLibraryConflict = onConflict, dryRun = false } = options;
+  target: Target | null,
+  { onKey, onFacts, readRest }: CopyHooks = {},
+): Promise<void> {
+  const { world, cluster, selection, report } = job;
+  const isWriting = target instanceof ImportChannel;
+  const writer = target && new KeyWriter(target, report, onKey ? "replace" : job.onConflict);
   const source = new ByteSource(file.open());
-  const writers = new Map<number, KeyWriter>();
-  const write = async (keys: readonly RdbKey[]): Promise<void> => {
-    for (const [database, own] of Map.groupBy(keys, (key) => key.database)) {
-      const writer =
-        writers.get(database) ?? new KeyWriter(await cluster.of(database), report, onConflict);
-      writers.set(database, writer);
-      await writer.write(own);
-    }
-  };
-  try {
-    const verb = dryRun ? "checked" : "written";
-    const libraries = await readFile(world, file, { source, options, report, sink: write, verb });
-    for (const writer of writers.values()) await writer.finish();
-    await writeLibraries(cluster.first, libraries, { report, onConflict: onLibraryConflict });
-    await options.readRest?.(source);
-    return report;
-  } catch (error) {
-    for (const writer of writers.values()) await writer.settle();
-    throw dryRun ? error : withWrittenCount(error, report);
-  }
-}
-
-/** Adds the number of keys that were already written to a `CliError`. */
-function withWrittenCount(error: unknown, { written }: ImportReport): unknown {
-  if (!(error instanceof CliError)) return error;
-  const until = written === 1 ? "1 key was written" : `${written} keys were written`;
-  return new CliError(error.code, `${error.message}; ${until} before the error`, {
-    cause: error.cause,
-  });
-}
-
-/** Resolves with the code of each function library. */
-async function readFile(world: World, file: RdbFile, reading: Reading): Promise<readonly Buffer[]> {
-  const { source, options, report, sink, verb } = reading;
-  using line = new ProgressLine(world.screens.notices);
+  const reader = new RdbReader(source, VALUE_BYTES_MAX);
+  // Expiry is decided by the local clock, so a key that expires within the clock skew may count either way.
+  const nowMs = onKey ? 0 : Date.now();
   let count = 0;
+  using line = new ProgressLine(world.screens.notices);
   try {
-    // Expiry is decided by the local clock, so a key that expires within the clock skew may count either way.
-    const nowMs = options.keepsExpired === true ? 0 : Date.now();
-    const reader = new RdbReader(source, VALUE_BYTES_MAX);
     for await (const batch of reader.keys()) {
-      const keys = batch.filter((key) => isImported(key, reader, report, nowMs));
+      const keys = selection.pick(batch).filter((key) => isImported(key, reader, report, nowMs));
       count += keys.length;
-      line.show(() => ({
-        doneBytes: source.offset,
-        totalBytes: file.sizeBytes,
-        note: `${count} keys ${verb}`,
-      }));
-      for (const { database, name } of keys)
-        options.onKey?.({ database, name: name.toString("latin1") });
-      await sink(keys);
+      const note = `${count} keys ${isWriting ? "written" : "checked"}`;
+      line.show(() => ({ doneBytes: source.offset, totalBytes: file.sizeBytes, note }));
+      for (const { database, name } of keys) {
+        cluster?.topology.requireDatabase(database);
+        onKey?.({ database, name: name.toString("latin1") });
+      }
+      await writer?.write(keys);
     }
-    report.leftOutSearchIndexes = reader.searchIndexes;
-    options.onFacts?.(reader.facts);
-    return reader.libraries;
+    line.clear();
+    if (selection.databaseOf(0) !== null) report.leftOutSearchIndexes = reader.searchIndexes;
+    onFacts?.(reader.facts);
+    await writer?.finish();
+    if (target !== null) await writeLibraries(target, reader.libraries, job);
+    await readRest?.(source);
   } catch (error) {
-    throw damaged(file, error);
+    await writer?.settle();
+    const problem = damaged(file, error);
+    if (!isWriting || !(problem instanceof CliError)) throw problem;
+    const written = `${counted(report.written)} ${report.written === 1 ? "was" : "were"} written`;
+    const { code, message, cause } = problem;
+    throw new CliError(code, `${message}; ${written} before the error`, { cause });
   }
 }
 

@@ -11,20 +11,25 @@ import { CliError, badArgument } from "../errors.ts";
 import type { ByteSource } from "../rdb/byte-source.ts";
 import { SIGNAL_ECHO_MS, stopSignal } from "../stop-signal.ts";
 import { SIGNAL_EXIT_CODES, type World, type Finish } from "../world.ts";
-import { checkAppendOnly, copyAppendOnly, findInput, hasCommands } from "./append-only.ts";
-import { checkFile, copyFile } from "./copy-file.ts";
-import { DatabaseSessions } from "./database-sessions.ts";
-import type { ImportReport } from "./import-report.ts";
+import { readPattern } from "../history/history-options.ts";
+import { copyAppendOnly, findInput, hasCommands } from "./append-only.ts";
+import { openCluster, type Cluster } from "./cluster-topology.ts";
+import { copyFile, withoutReport } from "./copy-file.ts";
+import { ImportReport } from "./import-report.ts";
 import type { OnConflict } from "./key-request.ts";
+import { DATABASES } from "./keys.ts";
 import { compareRedis, copyRedis, type Ending } from "./live/copy-redis.ts";
 import type { CutoverReport } from "./live/cutover.ts";
+import { ImportChannel } from "./replay/import-channel.ts";
+import { Selection, type SelectionFlags } from "./selection.ts";
 import { sourceLocation, withSource, type SourceFlags } from "./source/source-topology.ts";
 
-interface ImportFlags extends ConnectionFlags, SourceFlags {
+interface ImportFlags extends ConnectionFlags, SourceFlags, SelectionFlags {
   readonly onConflict: OnConflict;
   readonly dryRun: boolean;
   readonly follow: boolean;
   readonly scan: boolean;
+  readonly psyncCommand?: string;
   readonly compare: boolean;
   readonly cutover: boolean;
   readonly cutoverWhen?: string;
@@ -48,13 +53,14 @@ read only once; if it is corrupt, the command reports how many keys were already
 
 A running Redis (--from) is copied by replication: first a snapshot, then the writes made since. With --follow,
 replication continues until Ctrl-C, also after a failover at the source. All primaries of a Redis Cluster are copied.
-Managed services often do not allow replicas: --scan copies their keys one by one, and may miss concurrent writes.
+Managed services often do not allow replicas: --scan copies their keys one by one. With --follow or a cutover, it then
+copies the keys that keyspace events name, and compares all keys at the end.
 
 A cutover compares both sides, pauses writes at the source, and copies and compares the last changes. If the sides are
 equal, the source stays paused until its clients have left, Ctrl-C is pressed or the file of --cutover-when is
 removed. It then refuses writes until you run the command that is printed. If the sides differ, writes resume at once.
 
-Any node of a sharded cluster can be named; each key goes to its shard. Keys in databases other than 0 are refused.
+Any node of a sharded cluster can be named; each key goes to its shard. It has only database 0.
 
 The exit status is 0 if all unexpired keys were imported, 2 if some were left out (they are counted and listed) or the
 source of a cutover cannot be made to refuse writes, 3 if a comparison found differences or a write slipped through
@@ -69,6 +75,8 @@ Examples:
   $ ferrite import --from redis://old-server --follow
   $ ferrite import --from redis://old-server --cutover-when switch-now
   $ ferrite import --from redis://mymaster --from-sentinel redis://sentinel-1 --follow
+  $ ferrite import --from redis://old-server/2 --match 'shop:*' --into-db 0
+  $ ferrite import --from rediss://managed-service --scan --cutover-when switch-now
   $ ferrite import --from redis://old-server --compare`;
 
 export function importCommand(world: World, finish: Finish): Command {
@@ -82,6 +90,21 @@ export function importCommand(world: World, finish: Finish): Command {
         .choices(["skip", "replace"])
         .default("skip"),
     )
+    .option(
+      "--db <number>",
+      "import only this database; can be repeated",
+      (text, earlier: readonly number[] = []) => [...earlier, wholeNumber(2 ** 31, 0)(text)],
+    )
+    .option(
+      "--into-db <number>",
+      "the database that receives its keys",
+      wholeNumber(DATABASES - 1, 0),
+    )
+    .option(
+      "--match <pattern>",
+      "import only the keys that match this pattern, as in KEYS; can be repeated",
+      (text, earlier: readonly Buffer[] = []) => [...earlier, readPattern(text)],
+    )
     .option("--dry-run", "read the file and report what would happen, without writing", false)
     .option("--follow", "with --from: keep replicating writes until Ctrl-C", false)
     .option(
@@ -89,6 +112,7 @@ export function importCommand(world: World, finish: Finish): Command {
       "with --from: copy key by key, for a Redis that does not allow replicas",
       false,
     )
+    .option("--psync-command <name>", "with --from: the name under which the source offers PSYNC")
     .option(
       "--cutover",
       "with --from: after the copy, pause the source's writes and verify that both sides are equal",
@@ -120,13 +144,35 @@ export function importCommand(world: World, finish: Finish): Command {
     .addHelpText("after", NOTES)
     .action(async (path: string | undefined, flags: ImportFlags) => {
       checkFlags(path, flags);
-      finish(await (flags.compare ? runComparison(world, flags) : runImport(world, path, flags)));
+      const source = flags.from === undefined ? null : sourceLocation(flags.from, flags);
+      const selection = selectionOf(flags, source?.database ?? null);
+      if (source === null)
+        return finish(
+          printReport(world, flags, await importFile(world, path!, flags, selection), null),
+        );
+      const locations = { source, flags, selection, names: flags.names };
+      if (flags.compare) {
+        const report = await compareRedis(world, locations);
+        for (const line of flags.json ? [JSON.stringify(report)] : report.lines())
+          world.print(line);
+        return finish(report.different === 0 ? 0 : DIFFERENT_EXIT_CODE);
+      }
+      let code = 0;
+      const held = await copyRedis(world, {
+        ...flags,
+        ...locations,
+        ending: endingOf(world, flags),
+        onCopied: (report, cutover) => void (code = printReport(world, flags, report, cutover)),
+      });
+      if (held === "slipped") code = DIFFERENT_EXIT_CODE;
+      finish(held === "temporary" ? INCOMPLETE_EXIT_CODE : code);
     });
 }
 
 /** @throws CliError badArgument */
 function checkFlags(path: string | undefined, flags: ImportFlags): void {
   const { from, follow, scan, dryRun, compare, cutoverWhen } = flags;
+  const { fromSentinel, fromAddress, psyncCommand, indexAlias } = flags;
   const isFile = from === undefined;
   const cutover = flags.cutover || cutoverWhen !== undefined;
   const mistakes: readonly (readonly [boolean, string])[] = [
@@ -134,15 +180,14 @@ function checkFlags(path: string | undefined, flags: ImportFlags): void {
     [/^rediss?:\/\//.test(path ?? ""), "that is not a file: use --from for a running Redis"],
     [isFile && (follow || scan), "--follow and --scan need --from and cannot be used with a file"],
     [
-      isFile && (cutover || compare || (flags.fromSentinel ?? flags.indexAlias) !== undefined),
-      "--cutover, --compare, --from-sentinel and --index-alias need --from and cannot be used with a file",
+      isFile &&
+        (cutover ||
+          compare ||
+          (fromSentinel ?? fromAddress ?? psyncCommand ?? indexAlias) !== undefined),
+      "--cutover, --compare, --from-sentinel, --from-address, --psync-command and --index-alias need --from and cannot be used with a file",
     ],
     [!isFile && dryRun, "--dry-run needs a file: `redis-cli --rdb FILE` downloads one"],
-    [follow && scan, "--scan cannot follow new writes: omit --follow"],
-    [
-      cutover && scan,
-      "--scan cannot follow new writes, which a cutover needs: use --compare afterwards",
-    ],
+    [scan && psyncCommand !== undefined, "--scan does not use PSYNC: omit --psync-command"],
     [
       compare && (follow || scan || cutover),
       "--compare copies nothing: omit --follow, --scan and --cutover",
@@ -164,43 +209,26 @@ function checkFlags(path: string | undefined, flags: ImportFlags): void {
   if (mistake !== undefined) throw badArgument(mistake[1]);
 }
 
-async function runComparison(world: World, flags: ImportFlags): Promise<number> {
-  const source = sourceLocation(flags.from!, flags);
-  const report = await compareRedis(world, { source, cluster: flags }, flags.names);
-  for (const line of flags.json ? [JSON.stringify(report)] : report.lines()) world.print(line);
-  return report.different === 0 ? 0 : DIFFERENT_EXIT_CODE;
+/** @throws CliError badArgument */
+function selectionOf(flags: SelectionFlags, urlDatabase: number | null): Selection {
+  const db = [...new Set([...(flags.db ?? []), ...(urlDatabase === null ? [] : [urlDatabase])])];
+  if (flags.intoDb === undefined || db.length === 1) return new Selection({ ...flags, db });
+  throw badArgument("--into-db needs exactly one database of the source: name it with --db");
 }
 
-async function runImport(
+/** Returns the exit status. */
+function printReport(
   world: World,
-  path: string | undefined,
   flags: ImportFlags,
-): Promise<number> {
-  let code = 0;
-  const print = (report: ImportReport, cutover: CutoverReport | null): void => {
-    const lines = flags.json
-      ? [JSON.stringify({ ...report.toJSON(), ...(cutover === null ? {} : { cutover }) })]
-      : [...report.lines(flags.dryRun), ...(cutover?.lines() ?? [])];
-    for (const line of lines) world.print(line);
-    if (cutover !== null && cutover.comparison.different > 0) code = DIFFERENT_EXIT_CODE;
-    else if (!report.isComplete) code = INCOMPLETE_EXIT_CODE;
-  };
-  if (path !== undefined) {
-    print(await importFile(world, path, flags), null);
-    return code;
-  }
-  const held = await copyRedis(world, {
-    source: sourceLocation(flags.from!, flags),
-    cluster: flags,
-    onConflict: flags.onConflict,
-    names: flags.names,
-    isScan: flags.scan,
-    indexAliases: flags.indexAlias ?? [],
-    ending: endingOf(world, flags),
-    onCopied: print,
-  });
-  if (held === "slipped") return DIFFERENT_EXIT_CODE;
-  return held === "temporary" ? INCOMPLETE_EXIT_CODE : code;
+  report: ImportReport,
+  cutover: CutoverReport | null,
+): number {
+  const lines = flags.json
+    ? [JSON.stringify({ ...report.toJSON(), ...(cutover === null ? {} : { cutover }) })]
+    : [...report.lines(flags.dryRun), ...(cutover?.lines() ?? [])];
+  for (const line of lines) world.print(line);
+  if (cutover !== null && cutover.comparison.different > 0) return DIFFERENT_EXIT_CODE;
+  return report.isComplete ? 0 : INCOMPLETE_EXIT_CODE;
 }
 
 function endingOf(world: World, flags: ImportFlags): Ending {
@@ -212,43 +240,47 @@ function endingOf(world: World, flags: ImportFlags): Ending {
   return { kind: "stopped", stop: stopSignalWithForcedExit(world) };
 }
 
-async function importFile(world: World, path: string, flags: ImportFlags): Promise<ImportReport> {
+async function importFile(
+  world: World,
+  path: string,
+  flags: ImportFlags,
+  selection: Selection,
+): Promise<ImportReport> {
   const files = await findInput(world, path);
   const [file] = files;
   // Connect first, so that a missing node is reported before minutes of reading.
-  using cluster = await openTarget(world, flags);
-  const snapshot = { hasCommands: false };
-  const options = {
-    ...flags,
-    readRest: async (source: ByteSource) => void (snapshot.hasCommands = await hasCommands(source)),
+  using cluster = await openTarget(world, flags, selection);
+  const job = { ...flags, world, cluster, selection, report: new ImportReport(flags.names) };
+  const kind = { isAppendOnly: file.isAppendOnly };
+  const readRest = async (rest: ByteSource): Promise<void> => {
+    kind.isAppendOnly = await hasCommands(rest);
   };
+  if (file.isKept && !kind.isAppendOnly)
+    await copyFile(withoutReport(job), file, null, { readRest });
+  if (file.isKept && kind.isAppendOnly && !flags.dryRun)
+    await copyAppendOnly(withoutReport(job), files, null);
+  await using channel = flags.dryRun ? null : await ImportChannel.open(cluster!);
   // Imported late, because it is slow to load.
-  const dryRun = flags.dryRun
-    ? await (await import("./dry-run.ts")).dryRunSessions(cluster ?? null)
-    : undefined;
-  if (!file.isAppendOnly) {
-    if (file.isKept && dryRun === undefined) await checkFile(world, file, options, cluster);
-    const report = snapshot.hasCommands
-      ? null
-      : await copyFile(world, file, options, dryRun ?? cluster!);
-    if (report !== null && !snapshot.hasCommands) return report;
-    if (!file.isKept) {
-      const fix = "empty the cluster, and import the data from a file";
-      throw new CliError(
-        "refused",
-        `${file.name} has commands after a snapshot that does not announce them: ${fix}`,
-      );
-    }
+  const target = channel ?? (await (await import("./dry-run.ts")).dryRunTarget(cluster));
+  if (kind.isAppendOnly) await copyAppendOnly(job, files, target);
+  else {
+    await copyFile(job, file, target, { readRest });
+    const what = `${file.name} has commands after a snapshot that does not announce them`;
+    if (kind.isAppendOnly)
+      throw new CliError("refused", `${what}: empty the cluster, and import the data from a file`);
   }
-  if (dryRun !== undefined) return await checkAppendOnly(world, files, flags, cluster, dryRun);
-  if (file.isKept) await checkAppendOnly(world, files, flags, cluster);
-  return await copyAppendOnly(world, files, flags, cluster!);
+  job.report.leaveOutEvicted((await channel?.close()) ?? 0);
+  return job.report;
 }
 
 /** Only a dry run continues without a cluster. */
-async function openTarget(world: World, flags: ImportFlags): Promise<DatabaseSessions | undefined> {
+async function openTarget(
+  world: World,
+  flags: ImportFlags,
+  selection: Selection,
+): Promise<Cluster | null> {
   try {
-    return await DatabaseSessions.openCluster(world, flags);
+    return await openCluster(world, flags, selection);
   } catch (error) {
     const isAbsent =
       error instanceof CliError && ["unreachable", "passwordNeeded"].includes(error.code);
@@ -256,7 +288,7 @@ async function openTarget(world: World, flags: ImportFlags): Promise<DatabaseSes
     world.complain(
       `ferrite: ${error.message}; the dry run assumes an empty cluster without shards`,
     );
-    return undefined;
+    return null;
   }
 }
 

@@ -6,12 +6,11 @@ import {
   readStoredVector,
   readValue,
   ValueInput,
-  RdbValueError,
   type ValueVisitor,
   type VectorElement,
   type VectorSetFacts,
 } from "@ferrite/node/rdb";
-import { refused, type Requester } from "../connection/node-session.ts";
+import { refused } from "../connection/node-session.ts";
 import { RespError, type Word } from "../connection/resp-value.ts";
 import { CliError } from "../errors.ts";
 import type { RdbKey } from "../rdb/rdb-reader.ts";
@@ -24,7 +23,7 @@ const PART_WORDS = 1000;
 const PART_BYTES = 256 * 1024;
 
 /** `encoded` is the RDB type and value of anything but a string or stream. @throws RdbValueError if it is corrupt */
-export function valueParts(name: Buffer, encoded: Buffer): readonly (readonly Word[])[] {
+export function valueParts(name: Buffer, encoded: Buffer): readonly Request[] {
   const parts = new Parts(name, encoded);
   readValue(encoded[0], new ValueInput(encoded.subarray(1), Infinity), parts);
   return [...parts.commands, ...parts.expiries];
@@ -56,8 +55,10 @@ class Parts implements ValueVisitor {
     this.#command = "SADD";
   }
 
-  member(member: Buffer): void {
+  member(member: Buffer, expireAtMs: number): void {
     this.#add(member);
+    if (expireAtMs === 0) return;
+    this.expiries.push(["SPEXPIREAT", this.#name, String(expireAtMs), "MEMBERS", "1", member]);
   }
 
   sortedSet(): void {
@@ -99,8 +100,7 @@ class Parts implements ValueVisitor {
 
   /** No command builds a probabilistic structure of every type in parts. */
   sketch(): void {
-    const payload = Buffer.concat([this.#encoded, payloadFooter(this.#encoded)]);
-    this.commands.push(["RESTORE", this.#name, "0", payload, "REPLACE"]);
+    this.commands.push(["RESTORE", this.#name, "0", payloadOf(this.#encoded), "REPLACE"]);
   }
 
   #add(...words: readonly Word[]): void {
@@ -131,96 +131,25 @@ function scoreText(score: number): string {
   return score > 0 ? "inf" : "-inf";
 }
 
-const BATCH_WORDS = 16_000;
-const BATCH_BYTES = 4 * 1024 * 1024;
-/** The limit on attempts for one key. A cluster that keeps failing midway would otherwise block the import forever. */
-export const ATTEMPTS_MAX = 10;
-
-/** With `mayBeThere`, an existing value is replaced. @throws CliError for a corrupt value or a refused command */
-export async function writeInParts(
-  cluster: Requester,
-  key: Writable,
-  { mayBeThere }: { readonly mayBeThere: boolean },
-): Promise<void> {
-  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-    if (await tryParts(cluster, key, mayBeThere || attempt > 0)) return;
-  }
-  const text = `the cluster failed ${ATTEMPTS_MAX} times while the large ${key.kind} ${keyText(key.name)} was written`;
-  throw new CliError("refused", `${cluster.where}: ${text}; \`ferrite doctor\` may say why`);
-}
-
-/** Returns false if commands that are not idempotent were resent: RPUSH would add duplicates, and XADD would be refused. */
-async function tryParts(cluster: Requester, key: Writable, replaces: boolean): Promise<boolean> {
-  const mayRunTwice = key.kind !== "list" && key.kind !== "stream";
-  const { repeats } = cluster;
-  for (const batch of batchesOf(requestsOf(key, replaces))) {
-    await checkWordLengths(cluster, key.name, batch);
-    const replies = await cluster.ask(batch);
-    if (!mayRunTwice && cluster.repeats !== repeats) return false;
-    const refusal = replies.find((reply) => reply instanceof RespError);
-    if (refusal !== undefined) throw refusedKey(key.name, refusal);
-  }
-  return true;
-}
-
-/** A node closes the connection at a word above its limit, which would look like an outage. @throws CliError refused */
-async function checkWordLengths(
-  cluster: Requester,
-  name: Buffer,
-  batch: readonly (readonly Word[])[],
-): Promise<void> {
-  let longest = 0;
-  for (const words of batch) for (const word of words) longest = Math.max(longest, word.length);
-  if (longest <= BULK_BYTES_MIN) return;
-  const [setting] = await cluster.ask([["CONFIG", "GET", "proto-max-bulk-len"]]);
-  // A user that may not read the setting has to try.
-  if (!Array.isArray(setting) || !(longest > Number(setting[1]))) return;
-  const text = `it has a part of ${longest} bytes; raise proto-max-bulk-len on the cluster's nodes`;
-  throw new CliError("refused", `key ${keyText(name)}: ${text}`);
-}
-
-function* requestsOf(key: Writable, replaces: boolean): Generator<readonly Word[]> {
-  try {
-    yield* partRequests(key, replaces);
-  } catch (error) {
-    if (!(error instanceof RdbValueError)) throw error;
-    const text = `the value of ${keyText(key.name)} is corrupt: ${error.message}`;
-    throw new CliError("damaged", text, { cause: error });
-  }
-}
-
-function* batchesOf(requests: Iterable<readonly Word[]>): Generator<readonly (readonly Word[])[]> {
-  let batch: (readonly Word[])[] = [];
-  let words = 0;
-  let bytes = 0;
-  for (const request of requests) {
-    batch.push(request);
-    words += request.length;
-    bytes += request.reduce((sum, word) => sum + word.length, 0);
-    // A RESTORE ends its batch, because the following commands must not run if it is refused.
-    if (words < BATCH_WORDS && bytes < BATCH_BYTES && request[0] !== "RESTORE") continue;
-    yield batch;
-    batch = [];
-    words = 0;
-    bytes = 0;
-  }
-  if (batch.length > 0) yield batch;
-}
-
 /** What happens to keys that already exist in the cluster. */
 export type OnConflict = "skip" | "replace";
 
 /** A key with its contents: `value` for a string, and `encoded` for other types. */
-export type Writable = Pick<RdbKey, "name" | "kind" | "value" | "encoded" | "expireAtMs">;
+export type Writable = RdbKey;
+
+export type Request = readonly Word[];
 
 /** The key of a request that the import sends. It is empty for a request without arguments. */
-export function keyOfRequest([name, first = "", second = ""]: readonly Word[]): Uint8Array {
-  const key = name === "XGROUP" || name === "XINFO" || name === "MEMORY" ? second : first;
+export function keyOfRequest([name, first = "", second = ""]: Request): Uint8Array {
+  const key = name === "BLESS" || name === "XINFO" || name === "MEMORY" ? second : first;
   return typeof key === "string" ? Buffer.from(key) : key;
 }
 
-export function refusedKey(name: Uint8Array, reply: RespError): CliError {
-  return new CliError("refused", `key ${keyText(name)}: ${refused(reply).message}`);
+export function refusedKey(name: Uint8Array, errorText: string): CliError {
+  return new CliError(
+    "refused",
+    `key ${keyText(name)}: ${refused(new RespError(errorText)).message}`,
+  );
 }
 
 /** The lowest `proto-max-bulk-len` that a node can have. */
@@ -236,39 +165,40 @@ export function isWrittenWhole({ value, encoded }: Writable): boolean {
   return hasReducedVectors(encoded);
 }
 
-/** Returns null for a value that the cluster does not support. */
-export function keyRequest(key: Writable, onConflict: OnConflict): readonly Word[] | null {
-  const { name, value, encoded, expireAtMs } = key;
-  if (encoded !== null) {
-    const payload = Buffer.concat([encoded, payloadFooter(encoded)]);
-    const replace = onConflict === "replace" ? ["REPLACE"] : [];
-    return ["RESTORE", name, String(expireAtMs ?? 0), payload, "ABSTTL", ...replace];
+/** A key without a value is deleted. With "skip", the request is refused if the key exists. */
+export function keyRequest(key: Omit<Writable, "database">, onConflict: OnConflict): Request {
+  const { name, value, expireAtMs } = key;
+  // SET is faster, but would keep the mark of BLESS.
+  if (value !== null && onConflict === "replace" && key.isBlessed === undefined) {
+    return expireAtMs === null
+      ? ["SET", name, value]
+      : ["SET", name, value, "PXAT", `${expireAtMs}`];
   }
-  if (value === null) return null;
-  const request = onConflict === "skip" ? ["SET", name, value, "NX"] : ["SET", name, value];
-  if (expireAtMs !== null) request.push("PXAT", String(expireAtMs));
-  return request;
+  const encoded = value === null ? key.encoded : encodedString(value);
+  if (encoded === null) return ["UNLINK", name];
+  const request = ["RESTORE", name, String(expireAtMs ?? 0), payloadOf(encoded), "ABSTTL"];
+  return onConflict === "replace" ? [...request, "REPLACE"] : request;
 }
 
-/** The commands for a key that is written in parts. Without `replaces`, the key must not exist yet. */
-export function* partRequests(
-  { name, kind, value, encoded, expireAtMs }: Writable,
-  replaces: boolean,
-): Generator<readonly Word[]> {
-  if (encoded === null) yield* stringParts(name, value!, replaces);
-  else if (kind === "stream") yield* streamParts(name, encoded, replaces);
-  else {
-    // Parse first, so that a corrupt value deletes nothing.
-    const parts = valueParts(name, encoded);
-    if (replaces) yield ["UNLINK", name];
-    yield* parts;
-  }
-  if (expireAtMs !== null) yield ["PEXPIREAT", name, String(expireAtMs)];
+/** The RDB type of a string, its length in 32 bits and its bytes. */
+function encodedString(value: Buffer): Buffer {
+  const encoded = Buffer.concat([Buffer.of(0, 0x80, 0, 0, 0, 0), value]);
+  encoded.writeUInt32BE(value.length, 2);
+  return encoded;
+}
+
+function payloadOf(encoded: Buffer): Buffer {
+  return Buffer.concat([encoded, payloadFooter(encoded)]);
+}
+
+/** The commands that build a large value in a new key. @throws RdbValueError for a corrupt value, before the first command */
+export function partRequests({ name, kind, value, encoded }: Writable): Iterable<Request> {
+  if (encoded === null) return stringParts(name, value!);
+  return kind === "stream" ? streamParts(name, encoded) : valueParts(name, encoded);
 }
 
 /** The end comes first, so that the string is allocated only once. */
-function* stringParts(name: Buffer, value: Buffer, replaces: boolean): Generator<readonly Word[]> {
-  if (replaces) yield ["UNLINK", name];
+function* stringParts(name: Buffer, value: Buffer): Generator<Request> {
   for (let end = value.length; end > 0; end -= BULK_BYTES_MIN) {
     const start = Math.max(end - BULK_BYTES_MIN, 0);
     yield ["SETRANGE", name, String(start), value.subarray(start, end)];
@@ -276,20 +206,12 @@ function* stringParts(name: Buffer, value: Buffer, replaces: boolean): Generator
 }
 
 /**
- * The commands that build a large stream. Its groups come first, in one RESTORE, because no other command can set a
- * consumer's seen time or make a deleted entry pending. A stream that commands cannot rebuild is restored as a whole.
- * With `replaces`, the first command overwrites the key unless it is refused.
- * @throws RdbValueError for a corrupt value, before the first command
+ * The groups come first, in one RESTORE, because no other command can set a consumer's seen time or make a deleted entry
+ * pending. A stream that commands cannot rebuild is restored as a whole.
  */
-function* streamParts(
-  name: Buffer,
-  encoded: Buffer,
-  replaces: boolean,
-): Generator<readonly Word[]> {
+function* streamParts(name: Buffer, encoded: Buffer): Generator<Request> {
   const cut = cutStream(encoded);
-  const first = cut?.rest ?? encoded;
-  const payload = Buffer.concat([first, payloadFooter(first)]);
-  yield ["RESTORE", name, "0", payload, ...(replaces ? ["REPLACE"] : [])];
+  yield ["RESTORE", name, "0", payloadOf(cut?.rest ?? encoded)];
   if (cut === null) return;
   const { entries, facts, groups } = cut;
   for (const { id, fields } of entries) yield ["XADD", name, streamIdText(id), ...fields];

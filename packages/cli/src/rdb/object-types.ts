@@ -1,12 +1,21 @@
 /**
- * The value types of RDB files up to Redis 8.10 and Valkey 9, and how to skip each. The layouts follow `rdbLoadObject`
+ * The value types of RDB files up to Redis 8.12 and Valkey 9, and how to skip each. The layouts follow `rdbLoadObject`
  * in Redis.
  */
 import { RdbError } from "./byte-source.ts";
 import type { RdbInput } from "./rdb-input.ts";
 
 /** The type as TYPE names it. */
-export type ValueKind = "string" | "list" | "set" | "zset" | "hash" | "stream" | "array" | "module";
+export type ValueKind =
+  | "string"
+  | "list"
+  | "set"
+  | "zset"
+  | "hash"
+  | "stream"
+  | "array"
+  | "bitmap"
+  | "module";
 
 export interface ObjectType {
   readonly kind: ValueKind;
@@ -126,6 +135,10 @@ export const OBJECT_TYPES: Readonly<Record<number, ObjectType>> = {
   27: stream(5),
   29: type("hash", skipTemplateNames, string),
   31: type("hash", (input) => input.skipStrings(skipTemplateNames(input))),
+  // A compressed bitmap has its length and a Roaring bitmap.
+  33: type("bitmap", lengths(1), string),
+  34: type("set", bytes(TIME_BYTES), string),
+  35: type("set", bytes(TIME_BYTES), counted(lengths(1), string)),
 };
 
 /** Valkey shares the types up to Redis 7.2, from which it was forked. */

@@ -45,6 +45,8 @@ export interface RdbKey {
   readonly value: Buffer | null;
   /** For the other types that Ferrite supports, the type byte and value as RESTORE takes them. Otherwise null. */
   readonly encoded: Buffer | null;
+  /** BLESS protects it from eviction. */
+  readonly isBlessed?: boolean | undefined;
 }
 
 type RdbValue = Pick<RdbKey, "kind" | "value" | "encoded">;
@@ -76,6 +78,7 @@ export class RdbReader {
   #discardRest: (() => Promise<unknown>) | null = null;
   #database = 0;
   #expireAtMs: number | null = null;
+  #isBlessed = false;
 
   constructor(source: ByteSource, valueBytesMax: number) {
     this.#input = new RdbInput(source);
@@ -126,9 +129,18 @@ export class RdbReader {
     try {
       const { kind, value, encoded } = this.#value(part, offset);
       if (this.#discardRest !== null) this.#discardRest = this.#naming(name, this.#discardRest);
-      const expireAtMs = this.#expireAtMs;
+      const key = {
+        database: this.#database,
+        name,
+        kind,
+        expireAtMs: this.#expireAtMs,
+        value,
+        encoded,
+      };
+      const isBlessed = this.#isBlessed;
       this.#expireAtMs = null;
-      return { database: this.#database, name, kind, expireAtMs, value, encoded };
+      this.#isBlessed = false;
+      return isBlessed ? { ...key, isBlessed } : key;
     } catch (error) {
       throw this.#ofKey(name, error);
     }
@@ -215,7 +227,8 @@ export class RdbReader {
         );
       default:
         if (part === TEMPLATE_OPCODE && !this.#isValkey) return this.#takeTemplate();
-        throw this.#unknown(`opcode ${part}`, offset);
+        if (part !== Part.Blessed || this.#isValkey) throw this.#unknown(`opcode ${part}`, offset);
+        this.#isBlessed = true;
     }
   }
 
@@ -223,7 +236,7 @@ export class RdbReader {
     const server = this.#isValkey ? "Valkey" : "Redis";
     return new RdbError(
       offset,
-      `unknown ${what}; the file has ${server}'s RDB version ${this.version}, and Ferrite knows the formats up to Redis 8.10 and Valkey 9.1`,
+      `unknown ${what}; the file has ${server}'s RDB version ${this.version}, and Ferrite knows the formats up to Redis 8.12 and Valkey 9.1`,
     );
   }
 
@@ -346,6 +359,13 @@ const OTHERS: readonly (readonly [RegExp, string])[] = [
 function checkMagic(bytes: Buffer): { version: number; isValkey: boolean } {
   const text = bytes.toString("latin1");
   const [, name, digits] = /^(REDIS|VALKEY)(?!0+$)(\d{3,4})$/.exec(text) ?? [];
+  if (text.startsWith("VCS")) {
+    const fix = "set `rdbcompression yes` there and save it again, or import with --from";
+    throw new RdbError(
+      0,
+      `Valkey has compressed this file as a whole, which Ferrite cannot read: ${fix}`,
+    );
+  }
   if (name === undefined) {
     const other = OTHERS.find(([pattern]) => pattern.test(text))?.[1];
     throw new RdbError(0, `this is not an RDB file${other === undefined ? "" : `: ${other}`}`);

@@ -1,4 +1,4 @@
-/** `ferrite user import`: adds the users of an ACL file to those of the cluster. */
+/** `ferrite user import`: adds the users of an ACL file or of a running Redis to those of the cluster. */
 import { resolve } from "node:path";
 import {
   ACL_FILE_BYTES_MAX,
@@ -17,11 +17,19 @@ import { withConnection, type ConnectionFlags } from "../connection/connection-o
 import type { NodeSession } from "../connection/node-session.ts";
 import { openSession } from "../connection/operator-login.ts";
 import { badArgument, CliError, expected } from "../errors.ts";
+import { withSourceOptions } from "../import/live/copy-redis.ts";
+import { accepted } from "../import/sessions.ts";
+import {
+  sourceLocation,
+  SourceTopology,
+  withSource,
+  type SourceFlags,
+} from "../import/source/source-topology.ts";
 import { printable } from "../terminal/table.ts";
 import type { World } from "../world.ts";
 import { AS_BYTES, readUserNames, textOf } from "./read-users.ts";
 
-interface ImportFlags extends ConnectionFlags {
+interface ImportFlags extends ConnectionFlags, SourceFlags {
   readonly keepExisting: boolean;
   readonly replace: readonly string[];
 }
@@ -34,12 +42,13 @@ No user is deleted. If the cluster already has a user of the file, such as "defa
 
 Examples:
   $ ferrite user import users.acl --keep-existing
-  $ ferrite user import users.acl --keep-existing --replace default`;
+  $ ferrite user import users.acl --keep-existing --replace default
+  $ ferrite user import --from redis://old-server --keep-existing`;
 
 export function userImport(world: World): Command {
   return withConnection(
-    new Command("import")
-      .argument("<file>", "an ACL file of Redis, Valkey or Ferrite")
+    withSource(new Command("import"))
+      .argument("[file]", "an ACL file of Redis, Valkey or Ferrite")
       .option("--keep-existing", "leave the users that the cluster already has unchanged", false)
       .option(
         "--replace <name>",
@@ -48,12 +57,16 @@ export function userImport(world: World): Command {
         [],
       ),
   )
-    .description("add the users of an ACL file to the cluster's users")
+    .description("add the users of an ACL file or a running Redis to the cluster's users")
     .addHelpText("after", NOTES)
-    .action(async (file: string, flags: ImportFlags) => {
+    .action(async (file: string | undefined, flags: ImportFlags) => {
+      if ((file === undefined) === (flags.from === undefined))
+        throw badArgument("name a file, or a running Redis with --from");
       const { commandCatalogue, createCommandTable } = await import("@ferrite/node");
       const catalogue = commandCatalogue(createCommandTable());
-      const users = await readAclFile(resolve(world.workingDirectory, file), catalogue);
+      const path = file === undefined ? null : resolve(world.workingDirectory, file);
+      const text = await (path === null ? readSourceUsers(world, flags) : readAclFile(path));
+      const users = parseUsers(text, path ?? "ACL LIST of the source", catalogue);
       using session = await openSession(world, flags, AS_BYTES);
       const steps = await planImport(session, users, flags);
       const replaced = steps.filter((step) => step.outcome === "replaced").map(({ user }) => user);
@@ -69,16 +82,40 @@ export function userImport(world: World): Command {
     });
 }
 
-/** @throws CliError badArgument, which lists the invalid lines */
-async function readAclFile(
-  path: string,
-  catalogue: CommandCatalogue,
-): Promise<readonly AclFileUser[]> {
+/** Each node of a Redis Cluster has its own users. One that differs between them is listed twice, which is invalid. @throws CliError */
+async function readSourceUsers(world: World, flags: ImportFlags): Promise<Buffer> {
+  const lines = new Set<string>();
+  const topology = await SourceTopology.find(world, sourceLocation(flags.from!, flags)).catch(
+    (error: unknown) => Promise.reject(withSourceOptions(error, null) as Error),
+  );
+  try {
+    for (const primary of topology.primaries) {
+      using server = await topology.connect(primary);
+      const [list] = await server.ask([["ACL", "LIST"]]);
+      for (const line of accepted(server, "ACL LIST", list) as readonly string[]) lines.add(line);
+    }
+  } finally {
+    topology.close();
+  }
+  return Buffer.from([...lines].join("\n"), "latin1");
+}
+
+/** @throws CliError badArgument */
+async function readAclFile(path: string): Promise<Buffer> {
   const options = { bytesMax: ACL_FILE_BYTES_MAX, acceptsPipe: true };
   const text = await readTextFile(path, options).catch((error: unknown) => {
     throw error instanceof TextFileError ? badArgument(error.message, { cause: error }) : error;
   });
-  const parsed = parseAclUsers(Buffer.from(text), catalogue);
+  return Buffer.from(text);
+}
+
+/** @throws CliError badArgument, which lists the invalid lines */
+function parseUsers(
+  text: Buffer,
+  path: string,
+  catalogue: CommandCatalogue,
+): readonly AclFileUser[] {
+  const parsed = parseAclUsers(text, catalogue);
   if (!parsed.ok) {
     const lines = parsed.errors.map(
       ({ lineNumber, message }) => `${path}:${lineNumber}: ${printable(textOf(message))}`,

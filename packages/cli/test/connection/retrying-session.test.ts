@@ -1,7 +1,8 @@
 import { createServer, type Server, type Socket } from "node:net";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { NodeSession } from "../../src/connection/node-session.ts";
-import { RetryingSession, openImportSession } from "../../src/import/import-session.ts";
+import { ClusterTopology } from "../../src/import/cluster-topology.ts";
+import { RoutedSession } from "../../src/import/sessions.ts";
 import { FakeWorld } from "../fixtures/fake-world.ts";
 
 /** Starts a server that sends these replies in order, one per request. A null closes the connection. */
@@ -26,17 +27,18 @@ async function serverReplying(...replies: readonly (string | null)[]): Promise<n
   return typeof address === "object" && address !== null ? address.port : 0;
 }
 
-async function openSession(port: number, outages: string[] = []): Promise<RetryingSession> {
-  const address = { host: "127.0.0.1", port };
-  const session = await RetryingSession.open({
-    open: () => Promise.resolve(new NodeSession(address, { tls: null, timeoutMs: 60_000 })),
-    onOutage: (problem) => void outages.push(problem),
-  });
+function openSession(port: number, outages: string[] = [], world?: FakeWorld): RoutedSession {
+  const flags = { host: "127.0.0.1", port, timeout: 60_000, json: false };
+  const topology = new ClusterTopology(world ?? new FakeWorld(), flags, `127.0.0.1:${port}`, null);
+  // Without a world, no login precedes the requests.
+  if (world === undefined)
+    topology.connect = async () => new NodeSession(flags, { tls: null, timeoutMs: 60_000 });
+  const session = new RoutedSession(topology, { onOutage: (problem) => outages.push(problem) });
   onTestFinished(() => session.close());
   return session;
 }
 
-describe("RetryingSession", () => {
+describe("A session of an import", () => {
   it("retries after transient errors, and reconnects after a broken connection", async () => {
     const outages: string[] = [];
     const port = await serverReplying(
@@ -45,7 +47,7 @@ describe("RetryingSession", () => {
       "-LOADING wait\r\n",
       "+OK\r\n",
     );
-    const session = await openSession(port, outages);
+    const session = openSession(port, outages);
     expect(await session.askOne("SET", "a", "1")).toBe("OK");
     expect(session.repeats).toBe(3);
     // The three failures are one outage, so it is reported once.
@@ -65,13 +67,7 @@ describe("RetryingSession", () => {
     );
     const world = new FakeWorld();
     world.environment = { FERRITE_PASSWORD: "sesame" };
-    const session = await openImportSession(world, {
-      host: "127.0.0.1",
-      port,
-      timeout: 60_000,
-      json: false,
-    });
-    onTestFinished(() => session.close());
+    const session = openSession(port, [], world);
     expect(await session.askOne("SET", "a", "1")).toBe("OK");
     await expect(session.askOne("SET", "a", "1")).rejects.toThrow(
       "the password of default is wrong",
@@ -79,14 +75,14 @@ describe("RetryingSession", () => {
   });
 
   it("does not retry a permanent error such as NOPERM", async () => {
-    const session = await openSession(await serverReplying("-NOPERM no\r\n"));
+    const session = openSession(await serverReplying("-NOPERM no\r\n"));
     await expect(session.askOne("SET", "a", "1")).rejects.toThrow("NOPERM no");
   });
 
   it("fails a pending request instead of retrying it when the session is closed", async () => {
-    const session = await openSession(await serverReplying(null));
+    const session = openSession(await serverReplying(null));
     const pending = session.ask([["PING"]]);
     session.close();
-    await expect(pending).rejects.toThrow(/closed without a reply/);
+    await expect(pending).rejects.toThrow(/closed without a reply|has ended/);
   });
 });

@@ -6,10 +6,10 @@ import { NodeSession } from "../../src/connection/node-session.ts";
 import { CliError } from "../../src/errors.ts";
 import {
   ProgressSignal,
-  OUTAGE_TIMEOUT_MS,
   SourceLinks,
   type SourceLinksOptions,
 } from "../../src/import/live/source-links.ts";
+import { OUTAGE_TIMEOUT_MS } from "../../src/import/sessions.ts";
 import { Spool, SPOOL_MEMORY_BYTES_MAX } from "../../src/import/live/change-feed.ts";
 import { ReplicaLink, SNAPSHOT_SILENCE_MS } from "../../src/import/live/replica-link.ts";
 

@@ -213,14 +213,22 @@ describe("ferrite import", () => {
   });
 
   it("fails with a message that names the cause if the user lacks write permission or the file does not exist", async () => {
-    await session.askOne("ACL", "SETUSER", "reader", "on", ">secret", "~*", "+@read");
+    await session.askOne(
+      "ACL",
+      "SETUSER",
+      "reader",
+      "on",
+      ">secret",
+      "~*",
+      "+@read",
+      "+select",
+      "+ferrite.import",
+    );
     const environment = { FERRITE_PASSWORD: "secret" };
     const words = ["import", FIXTURE, "--port", node.port, "--user", "reader"];
     const refused = await node.run(words, { environment });
     expect(refused.code).toBe(1);
-    expect(refused.errors).toMatch(
-      /NOPERM.*'(?:set|select)'.*; 0 keys were written before the error/,
-    );
+    expect(refused.errors).toMatch(/NOPERM.*'restore'.*; 0 keys were written before the error/);
     const missing = await importFile(join(node.directory, "nowhere.rdb"));
     expect(missing.errors).toMatch(/nowhere.rdb cannot be read: it does not exist/);
   });

@@ -57,7 +57,13 @@ it("A large vector set that was created with REDUCE is imported with one command
       expect(asked.send(words)).toBe(1);
     }
     const encoded = payloadContent(Buffer.from(asked.ask(`DUMP ${key}`) as string, "latin1"))!;
-    const writable = { name: Buffer.from(key), value: null, encoded, expireAtMs: null } as const;
+    const writable = {
+      database: 0,
+      name: Buffer.from(key),
+      value: null,
+      encoded,
+      expireAtMs: null,
+    } as const;
     expect(isWrittenWhole({ ...writable, kind: "module" })).toBe(key === "whole");
   }
 });

@@ -1,15 +1,14 @@
-/** A large collection is imported unchanged, even if the connection breaks during the import. */
+/** A large collection is imported unchanged, and appears only when it is complete. */
 import { contentsOf, payloadContent, ValueInput } from "@ferrite/node/rdb";
 import { describe, expect, it } from "vitest";
 
 import { ListpackOutput } from "../../../node/src/engine/rdb/packed-rows.ts";
 import { KeyspaceClient } from "../../../node/test/engine/commands/keyspace-client.ts";
-import { Requester } from "../../src/connection/node-session.ts";
-import { RespError, type RespValue, type Word } from "../../src/connection/resp-value.ts";
-import { ATTEMPTS_MAX, writeInParts, type Writable } from "../../src/import/key-request.ts";
+import type { Writable } from "../../src/import/key-request.ts";
+import { buildHidden } from "../../src/import/key-writer.ts";
+import type { Target } from "../../src/import/replay/import-channel.ts";
 import type { ValueKind } from "../../src/rdb/object-types.ts";
 
-const NEW = { mayBeThere: false };
 const NAMES = Array.from({ length: 40_000 }, (_, at) => `name:${at}`);
 const FILLS: Readonly<Partial<Record<ValueKind, readonly (readonly string[])[]>>> = {
   list: [["RPUSH", "key", ...NAMES]],
@@ -19,30 +18,38 @@ const FILLS: Readonly<Partial<Record<ValueKind, readonly (readonly string[])[]>>
   stream: NAMES.slice(0, 8000).map((name, at) => ["XADD", "key", `${at + 1}-0`, "field", name]),
 };
 
-/**
- * A fake cluster that runs the batches selected by `isLost` twice, as happens when the replies are lost and the client resends a
- * batch.
- */
-class Cluster extends Requester {
-  readonly where = "a cluster";
-  readonly asked = new KeyspaceClient();
-  batches = 0;
-  isLost: (batch: number) => boolean = () => false;
+/** A target that records how many keys clients would see after each batch. */
+class Cluster implements Target {
+  readonly cluster = null;
+  /** As in an import, no key has expired at this time. */
+  readonly asked = new KeyspaceClient({ nowMs: () => 1 });
+  readonly visibleKeys: number[] = [];
+  readonly run = () => Promise.resolve(null);
 
-  ask(requests: readonly (readonly Word[])[]): Promise<readonly RespValue[]> {
-    if (this.isLost(++this.batches)) {
-      this.#run(requests);
-      this.repeats++;
+  readonly apply: Target["apply"] = async (writes, hooks) => {
+    for (const write of writes) {
+      const reply = this.asked.send(write.words.map((word) => Buffer.from(word)));
+      if (typeof reply === "string" && reply.startsWith("-")) hooks.refused(write, reply);
     }
-    return Promise.resolve(this.#run(requests));
-  }
+    const names = this.asked.ask("KEYS *") as readonly string[];
+    this.visibleKeys.push(
+      names.filter((name) => this.asked.send(["PEXPIRETIME", name]) !== 2).length,
+    );
+  };
+}
 
-  #run(requests: readonly (readonly Word[])[]): RespValue[] {
-    return requests.map((words) => {
-      const reply = this.asked.send(words.map((word) => Buffer.from(word)));
-      return typeof reply === "string" && reply.startsWith("-") ? new RespError(reply) : "OK";
-    });
-  }
+async function writeInParts(
+  cluster: Cluster,
+  key: Writable,
+  onConflict: "skip" | "replace" = "replace",
+) {
+  const commands = await buildHidden(cluster, key, onConflict);
+  const writes = commands.map((words) => ({ database: 0, words, key: key.name, unit: 0 }));
+  await cluster.apply(writes, {
+    refused(_, text) {
+      throw new Error(text);
+    },
+  });
 }
 
 function filled(requests: readonly (readonly string[])[]): KeyspaceClient {
@@ -56,7 +63,7 @@ function dumped(asked: KeyspaceClient): Buffer {
 }
 
 function keyOf(kind: ValueKind, encoded: Buffer): Writable {
-  return { name: Buffer.from("key"), kind, value: null, encoded, expireAtMs: null };
+  return { database: 0, name: Buffer.from("key"), kind, value: null, encoded, expireAtMs: null };
 }
 
 /**
@@ -92,7 +99,7 @@ describe("An imported stream with an encoding that no Redis server would write",
   ])("is refused without changing the existing key if the stream has %s", async (_, encoded) => {
     const cluster = new Cluster();
     cluster.asked.ask("XADD key 0-1 field old");
-    const written = writeInParts(cluster, keyOf("stream", encoded), { mayBeThere: true });
+    const written = writeInParts(cluster, keyOf("stream", encoded));
     await expect(written).rejects.toThrow("Bad data format");
     expect(cluster.asked.ask("XRANGE key - +")).toEqual([["0-1", ["field", "old"]]]);
   });
@@ -105,20 +112,19 @@ describe("An imported stream with an encoding that no Redis server would write",
     ],
   ])("is accepted, as RESTORE would accept it, if the stream has %s", async (_, encoded) => {
     const cluster = new Cluster();
-    await writeInParts(cluster, keyOf("stream", encoded), NEW);
+    await writeInParts(cluster, keyOf("stream", encoded));
     expect(contentsOf(dumped(cluster.asked))).toEqual(contentsOf(encoded));
   });
 });
 
 describe("The import of a large collection in several batches", () => {
   it.each(["list", "set", "zset", "hash", "stream"] as const)(
-    "writes each element exactly once, even if a batch is resent: %s",
+    "shows no key before the last batch: %s",
     async (kind) => {
       const encoded = dumped(filled(FILLS[kind]!));
       const cluster = new Cluster();
-      cluster.isLost = (batch) => batch === 2;
-      await writeInParts(cluster, keyOf(kind, encoded), NEW);
-      expect(cluster.repeats).toBe(1);
+      await writeInParts(cluster, keyOf(kind, encoded));
+      expect(cluster.visibleKeys.join("")).toMatch(/^00+1$/);
       expect(contentsOf(dumped(cluster.asked))).toEqual(contentsOf(encoded));
     },
   );
@@ -127,18 +133,8 @@ describe("The import of a large collection in several batches", () => {
     const elements = Array.from({ length: 5 }, (_, at) => `${at}`.repeat(1024 * 1024));
     const encoded = dumped(filled([["RPUSH", "key", ...elements]]));
     const cluster = new Cluster();
-    await writeInParts(cluster, keyOf("list", encoded), NEW);
-    expect([cluster.batches, cluster.asked.ask("LLEN key")]).toEqual([2, 5]);
-  });
-
-  it("fails if the connection breaks on every attempt", async () => {
-    const cluster = new Cluster();
-    cluster.isLost = () => true;
-    const key = keyOf("list", dumped(filled([["RPUSH", "key", "a"]])));
-    await expect(writeInParts(cluster, key, NEW)).rejects.toThrow(
-      'a cluster: the cluster failed 10 times while the large list "key" was written',
-    );
-    expect(cluster.batches).toBe(ATTEMPTS_MAX);
+    await writeInParts(cluster, keyOf("list", encoded));
+    expect([cluster.visibleKeys, cluster.asked.ask("LLEN key")]).toEqual([[0, 0, 1], 5]);
   });
 
   it.each(["list", "stream"] as const)(
@@ -147,18 +143,19 @@ describe("The import of a large collection in several batches", () => {
       const cluster = new Cluster();
       cluster.asked.ask("SET key old");
       const key = keyOf(kind, dumped(filled(FILLS[kind]!)).subarray(0, -3));
-      await expect(writeInParts(cluster, key, { mayBeThere: true })).rejects.toThrow(
+      await expect(writeInParts(cluster, key)).rejects.toThrow(
         'the value of "key" is corrupt: it ends in the middle',
       );
       expect(cluster.asked.ask("GET key")).toBe("old");
     },
   );
 
-  it("fails with the cluster's error reply if the cluster refuses a command", async () => {
+  it("does not overwrite a key that appears while the value is built", async () => {
     const cluster = new Cluster();
     cluster.asked.ask("SET key old");
     const key = keyOf("list", dumped(filled([["RPUSH", "key", "a"]])));
-    await expect(writeInParts(cluster, key, NEW)).rejects.toThrow('key "key": -WRONGTYPE');
+    await expect(writeInParts(cluster, key, "skip")).rejects.toThrow("BUSYKEY");
+    expect(cluster.asked.ask("GET key")).toBe("old");
   });
 
   it("restores the correct consumer group lag for a stream from Redis 6.2, whose format has no entries-read counter", async () => {
@@ -173,7 +170,7 @@ describe("The import of a large collection in several batches", () => {
     const rest = [3, 3, 1, 2, 1, 0x61, 0, 0, 0, 0, 1, 0x62, 3, 1, 0, 0];
     const old = Buffer.concat([Buffer.of(15), bytes.subarray(0, input.at), Buffer.from(rest)]);
     const cluster = new Cluster();
-    await writeInParts(cluster, keyOf("stream", old), NEW);
+    await writeInParts(cluster, keyOf("stream", old));
     const groups = cluster.asked.ask("XINFO GROUPS key") as readonly (readonly unknown[])[];
     expect(groups.map((group) => [group[1], ...group.slice(-2)])).toEqual([
       ["a", "lag", 3],

@@ -117,6 +117,8 @@ describe("ferrite user list", () => {
     const users = JSON.parse(printed.join("\n")) as { name: string }[];
     expect(users.find(({ name }) => name === "listed")).toEqual({
       name: "listed",
+      workLimitMs: null,
+      workMsPerSec: null,
       enabled: true,
       needsNoPassword: false,
       passwordCount: 1,

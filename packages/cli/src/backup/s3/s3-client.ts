@@ -223,6 +223,8 @@ export function createS3Client(settings: S3Settings): S3Client {
     (next) => (args) => {
       const { input } = args;
       if (!("Body" in input && input.Body instanceof Uint8Array)) return next(args);
+      // The directory buckets of S3 Express refuse MD5. The signature of each request covers its body there.
+      if ("Bucket" in input && input.Bucket?.endsWith("--x-s3") === true) return next(args);
       const digest = createHash("md5").update(input.Body).digest("base64");
       return next({ ...args, input: { ...input, ContentMD5: digest } });
     },

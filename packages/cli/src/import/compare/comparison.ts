@@ -1,7 +1,7 @@
 /** Compares the source with the cluster, one batch of keys at a time. */
-import type { DatabaseSessions } from "../database-sessions.ts";
+import type { Cluster } from "../cluster-topology.ts";
 import { toBytes, keyId, type DatabaseKey } from "../keys.ts";
-import type { SourceSessions } from "../source/source-sessions.ts";
+import type { Source } from "../source/source-topology.ts";
 import {
   compareKeys,
   readAll,
@@ -106,8 +106,8 @@ export async function findSuspects(
   for (const [database, group] of Map.groupBy(keys, (key) => key.database)) {
     const names = group.map(({ name }) => toBytes(name));
     const [theirs, ours] = await Promise.all([
-      source.of(database).then((client) => readSummaries(client, names, hasExpireTime)),
-      cluster.of(database).then((client) => readSummaries(client, names, true)),
+      readSummaries(source.of(database), names, hasExpireTime),
+      readSummaries(cluster.of(database), names, true),
     ]);
     const isSuspect = (at: number): boolean =>
       factsDifference(theirs[at], ours[at], hasExpireTime) !== null ||
@@ -138,8 +138,8 @@ async function readSummaries(
 }
 
 export interface Sides extends KeyComparisonOptions {
-  readonly source: SourceSessions;
-  readonly cluster: DatabaseSessions;
+  readonly source: Source;
+  readonly cluster: Cluster;
 }
 
 export interface ComparedBatch {
@@ -150,16 +150,11 @@ export interface ComparedBatch {
 
 /** Compares all keys that either side has. @throws CliError */
 export async function* compareAll(sides: Sides): AsyncGenerator<ComparedBatch> {
-  const { source, cluster } = sides;
-  for (const database of (await source.sizes()).keys()) {
-    for await (const names of source.scan(database)) {
-      yield { compared: names.length, differences: await compareIn(sides, database, names) };
-    }
+  for await (const { database, names } of sides.source.scan()) {
+    yield { compared: names.length, differences: await compareIn(sides, database, names) };
   }
-  for (const database of (await cluster.sizes()).keys()) {
-    for await (const names of cluster.scan(database)) {
-      yield { compared: 0, differences: await findExtra(sides, database, names) };
-    }
+  for await (const { database, names } of sides.cluster.scan()) {
+    yield { compared: 0, differences: await findExtra(sides, database, names) };
   }
 }
 
@@ -181,10 +176,10 @@ async function compareIn(
   database: number,
   names: readonly string[],
 ): Promise<readonly Difference[]> {
-  if (!cluster.hasDatabase(database)) {
+  if (!cluster.topology.hasDatabase(database)) {
     return names.map((name) => ({ database, name, kind: "missing" }));
   }
-  const pair = { source: await source.of(database), cluster: await cluster.of(database) };
+  const pair = { source: source.of(database), cluster: cluster.of(database) };
   const kinds = await compareKeys(pair, names, options);
   return Array.from(kinds, ([name, kind]) => ({ database, name, kind }));
 }
@@ -197,11 +192,11 @@ async function findExtra(
 ): Promise<readonly Difference[]> {
   const { source } = sides;
   // A Redis Cluster refuses to select a database other than 0.
-  if (database !== 0 && !(await source.sizes()).has(database)) {
+  if (source.selection.sourceOf(database) !== 0 && !(await source.sizes()).has(database)) {
     return names.map((name) => ({ database, name, kind: "extra" }));
   }
   const requests = names.map((name) => ["TYPE", toBytes(name)]);
-  const types = await readAll(await source.of(database), requests);
+  const types = await readAll(source.of(database), requests);
   const absent = names.filter((_, at) => types[at] === "none");
   return compareIn(sides, database, absent);
 }

@@ -2,7 +2,7 @@
 import type { Requester } from "../../connection/node-session.ts";
 import { RespError, type RespValue, type Word } from "../../connection/resp-value.ts";
 import { toBytes, FOOTER_BYTES } from "../keys.ts";
-import { accepted } from "../source/source-topology.ts";
+import { accepted } from "../sessions.ts";
 import {
   hasPages,
   hasSamePages,
@@ -54,7 +54,7 @@ export function compareWhole(
   if (contents.includes(null)) return "unreadable";
   const soonMs = Date.now() + CLOCK_TOLERANCE_MS;
   const [first, second] = contents.map((lines) =>
-    type === "hash" ? lines!.filter((line) => !expiresBy(line, soonMs)) : lines,
+    type === "hash" || type === "set" ? lines!.filter((line) => !expiresBy(line, soonMs)) : lines,
   );
   if (isDeepStrictEqual(first, second)) return null;
   return type === "vectorset" && hasCloseVectors(one, other) ? null : "value";
@@ -67,7 +67,7 @@ function withoutEstimate(value: RespValue): RespValue {
     : value;
 }
 
-/** The line of a hash field begins with its expiry time, which is 0 for none. */
+/** The line of an element that expires begins with its expiry time. */
 function expiresBy(line: string, timeMs: number): boolean {
   return Number(/^\["([1-9]\d*)"/.exec(line)?.[1] ?? Infinity) <= timeMs;
 }

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Requester } from "../../connection/node-session.ts";
 import { readFields, RespError, type RespValue, type Word } from "../../connection/resp-value.ts";
 import { toBytes } from "../keys.ts";
-import { accepted } from "../source/source-topology.ts";
+import { accepted } from "../sessions.ts";
 
 export const PAGE_BYTES: number = 1024 * 1024;
 const PAGE_ELEMENTS_MAX = 1000;
@@ -96,21 +96,26 @@ class PagedValue {
     return true;
   }
 
-  async #hasMembers(members: readonly string[]): Promise<boolean> {
-    const request = ["SMISMEMBER", this.#key, ...members.map(toBytes)];
-    return !((await read(this.#sides.cluster, request)) as List).includes(0);
+  async #hasMembers(page: readonly string[]): Promise<boolean> {
+    const members = page.map(toBytes);
+    const found = (await read(this.#sides.cluster, ["SMISMEMBER", this.#key, ...members])) as List;
+    return !found.includes(0) && this.#sameExpiries("SPEXPIRETIME", "MEMBERS", members);
   }
 
   async #hasFields(pairs: readonly string[]): Promise<boolean> {
-    const { source, cluster } = this.#sides;
     const fields = pairs.filter((_, at) => at % 2 === 0).map(toBytes);
-    const values = (await read(cluster, ["HMGET", this.#key, ...fields])) as List;
+    const values = (await read(this.#sides.cluster, ["HMGET", this.#key, ...fields])) as List;
     if (values.some((value, at) => value !== pairs[2 * at + 1])) return false;
-    const request = ["HPEXPIRETIME", this.#key, "FIELDS", String(fields.length), ...fields];
+    return this.#sameExpiries("HPEXPIRETIME", "FIELDS", fields);
+  }
+
+  /** Fields cannot expire before Redis 7.4, nor members before 8.12. */
+  async #sameExpiries(command: string, keyword: string, names: readonly Word[]): Promise<boolean> {
+    const { source, cluster } = this.#sides;
+    const request = [command, this.#key, keyword, String(names.length), ...names];
     const [[theirs], ours] = await Promise.all([source.ask([request]), read(cluster, request)]);
-    // Fields cannot expire before Redis 7.4.
     const isOld = theirs instanceof RespError && /unknown command/i.test(theirs.text);
-    return isDeepStrictEqual(isOld ? fields.map(() => -1) : checked(source, request, theirs), ours);
+    return isDeepStrictEqual(isOld ? names.map(() => -1) : checked(source, request, theirs), ours);
   }
 
   /** Compares what `contentsOf` does for a small stream: everything except times and counters of past entries. */

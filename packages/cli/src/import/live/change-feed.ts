@@ -6,7 +6,8 @@ import type { SlotRanges } from "@ferrite/node/slots";
 import { CliError } from "../../errors.ts";
 import { RdbError } from "../../rdb/byte-source.ts";
 import { StreamReader, type Unit } from "../replay/stream-reader.ts";
-import type { Primary } from "../source/source-topology.ts";
+import { inTurns } from "../../stop-signal.ts";
+import type { Primary } from "../sessions.ts";
 import type { ReplicaLink } from "./replica-link.ts";
 import { randomBytes } from "node:crypto";
 import { open, unlink, type FileHandle } from "node:fs/promises";
@@ -58,7 +59,7 @@ export class Spool {
   #handle: FileHandle | null = null;
   #readAt = 0;
   #writeAt = 0;
-  #turn: Promise<unknown> = Promise.resolve();
+  readonly #inTurn = inTurns();
   #isClosed = false;
 
   /** @throws CliError if the disk is full */
@@ -106,13 +107,6 @@ export class Spool {
       bytes += this.#pieces[count++].length;
     this.#piecesBytes -= bytes;
     return Buffer.concat(this.#pieces.splice(0, count));
-  }
-
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const done = this.#turn.then(work);
-    // The caller receives the error. The next operation only waits for its turn.
-    this.#turn = done.catch(() => undefined);
-    return done;
   }
 }
 
@@ -213,6 +207,7 @@ export class ChangeFeed {
           this.#arrivals.push({ offset: this.receivedOffset, atMs });
         }
         this.receivedOffset += piece.length;
+        if (this.primary.id !== undefined) link.acknowledgeSlotMove(piece, this.receivedOffset);
         await this.#spool.write(piece);
         onBytes();
       }

@@ -1,6 +1,7 @@
 /**
  * Pauses writes at the source and verifies that the cluster has the same keys. All keys are compared before the pause,
- * so during it only the keys that have been written since need a quick check.
+ * so during it only the keys that have been written since need a quick check. Keyspace events do not name all of those
+ * keys, so with them the pause includes a comparison of every key.
  */
 import { CliError } from "../../errors.ts";
 import { untilStopped } from "../../stop-signal.ts";
@@ -13,8 +14,10 @@ import {
 } from "../compare/comparison.ts";
 import { counted } from "../import-report.ts";
 import { keyId, takeKeys, KEYS_AT_ONCE, type DatabaseKey } from "../keys.ts";
-import { accepted, reconnecting, type Primary } from "../source/source-topology.ts";
-import type { Follower } from "./follower.ts";
+import { runAt, type Primary } from "../sessions.ts";
+import { requireNoMigration } from "../source/source-checks.ts";
+import { EventFollower } from "./event-follower.ts";
+import type { StreamFollower } from "./follower.ts";
 import type { SlippedWrites, SourceHoldOptions } from "./source-hold.ts";
 
 /** With this many changed keys, the comparison of all keys is interrupted to compare them. */
@@ -28,7 +31,7 @@ const RETRIES_MAX = 2;
 const SENTINEL_TIMEOUT_SHARE = 0.8;
 
 export interface CutoverOptions extends SourceHoldOptions {
-  readonly follower: Follower;
+  readonly follower: StreamFollower | EventFollower;
   /** Rejects with the error that ends the import. */
   readonly failure: Promise<never>;
   readonly slipped: SlippedWrites;
@@ -84,14 +87,15 @@ export class Cutover {
   /** The source stays paused only if the report says so. @throws CliError */
   async run(): Promise<CutoverReport> {
     const { follower, links, sides } = this.#options;
-    follower.onWritten = (key) => this.#unverified.set(keyId(key), ++this.#writeCount);
-    await this.#guarded(sides.source.requireNoMigration());
+    if (!(follower instanceof EventFollower))
+      follower.onWritten = (key) => this.#unverified.set(keyId(key), ++this.#writeCount);
+    await this.#guarded(requireNoMigration(sides.source));
     while (!(await this.#guarded(this.#compareAll()))) {
       this.#options.notify("the source's primaries have changed; the comparison starts again");
     }
     if (this.#report.comparison.different > 0) return this.#report;
     const { generation } = links;
-    await this.#guarded(sides.source.requireNoMigration());
+    await this.#guarded(requireNoMigration(sides.source));
     await this.#pauseAndVerify(generation);
     return this.#report;
   }
@@ -109,6 +113,10 @@ export class Cutover {
     this.#unverified.clear();
     const comparison = new ComparisonReport(names);
     this.#report.comparison = comparison;
+    if (follower instanceof EventFollower) {
+      await follower.verify(comparison, false);
+      return true;
+    }
     let busy: readonly DatabaseKey[] = [];
     let since = this.#writeCount;
     for await (const { compared, differences } of compareAll(sides)) {
@@ -197,10 +205,18 @@ export class Cutover {
     generation: number,
   ): Promise<void> {
     const { follower, links, slipped, sides } = this.#options;
+    const { layout } = sides.source.topology;
     await Promise.all(primaries.map((one) => this.#client(one, "PAUSE", String(limitMs), "WRITE")));
     const before = await follower.catchUp();
     follower.onSlipped = slipped.add;
     this.#options.notify("writes are paused at the source, and the last changes are copied");
+    // After a broken connection, the keys that were compared before may have been written unnoticed.
+    while (follower instanceof EventFollower) {
+      ({ generation } = links);
+      this.#report.comparison = new ComparisonReport(this.#options.names);
+      await follower.verify(this.#report.comparison, true);
+      if (links.generation === generation) break;
+    }
     while (this.#unverified.size > 0) {
       const suspects = await findSuspects(sides, takeKeys(this.#unverified, KEYS_AT_ONCE));
       for (const each of await compareSome(sides, suspects)) this.#report.comparison.add(each);
@@ -208,13 +224,14 @@ export class Cutover {
     const after = await follower.catchUp();
     // A replica that has left its primary may have been promoted, which the topology shows only later.
     const hasLostReplica = after.some(({ replicas }, at) => replicas < before[at]?.replicas);
-    if (links.generation !== generation || hasLostReplica || follower.hasMigratingKeys) {
+    const hasMoved = sides.source.topology.layout !== layout || follower.hasMigratingKeys;
+    if (links.generation !== generation || hasLostReplica || hasMoved) {
       throw noCutover("the source had a failover, lost a replica or moved slots during the pause");
     }
     if (slipped.count > 0 || this.#unverified.size > 0) {
       throw noCutover("the source accepted writes during the pause");
     }
-    await sides.source.requireNoMigration();
+    await requireNoMigration(sides.source);
   }
 
   async #resume(primaries: readonly Primary[]): Promise<void> {
@@ -227,9 +244,7 @@ export class Cutover {
   }
 
   async #client(primary: Primary, ...words: readonly string[]): Promise<void> {
-    const server = this.#options.sides.source.at(primary);
-    const [reply] = await reconnecting(() => server.ask([["CLIENT", ...words]]));
-    accepted(server, `CLIENT ${words[0]}`, reply);
+    await runAt(this.#options.sides.source.at(primary), "CLIENT", ...words);
   }
 
   /** Ends the wait for `work` on Ctrl-C or a failed link, so that the pause is lifted before the connections close. */

@@ -8,14 +8,13 @@ import { RespError } from "../../connection/resp-value.ts";
 import { CliError, unreachable } from "../../errors.ts";
 import { keyText } from "../../terminal/key-text.ts";
 import { bytesText } from "../../terminal/progress-line.ts";
-import type { World } from "../../world.ts";
 import type { Sides } from "../compare/comparison.ts";
-import { checkFile, copyFile, snapshotOptions, type CopyOptions } from "../copy-file.ts";
+import { copyFile, withoutReport } from "../copy-file.ts";
 import { counted } from "../import-report.ts";
 import { toBytes, DATABASES, KEYS_AT_ONCE, type DatabaseKey } from "../keys.ts";
-import { runLibraryCommand } from "../key-writer.ts";
+import { runLibraryCommand } from "../libraries.ts";
 import { unpackFerriteWrites } from "../replay/ferrite-stream.ts";
-import { channelSessions } from "../replay/import-channel.ts";
+import type { ImportChannel } from "../replay/import-channel.ts";
 import { KeySet } from "../replay/key-set.ts";
 import {
   optionOf,
@@ -23,33 +22,37 @@ import {
   isWrite,
   Replayer,
   SWEEPING,
-  type WriteOrigin,
-  type ReplayerOptions,
+  sweepsSelection,
 } from "../replay/replayer.ts";
+import type { WriteOrigin, ReplayerOptions } from "../replay/replayer.ts";
 import type { StreamCommand, Unit } from "../replay/stream-reader.ts";
 import type { IndexCopier } from "../search/index-copier.ts";
+import { keyCount } from "../sessions.ts";
 import type { ChangeFeed } from "./change-feed.ts";
 import type { CommandKeys } from "./changed-keys.ts";
-import { isRedirect, UncertainKeys } from "./key-copier.ts";
-import type { ProgressSignal, PrimaryState, SourceLinks } from "./source-links.ts";
+import { isRedirect } from "./key-copier.ts";
+import { ProgressSignal, SourceLinks, type LinkState } from "./source-links.ts";
+import type { StatusLine } from "./status-line.ts";
+import { UncertainKeys } from "./uncertain-keys.ts";
 
-export interface FollowerOptions extends CopyOptions, ReplayerOptions {
-  readonly world: World;
+export interface FollowerOptions extends ReplayerOptions {
   readonly sides: Sides;
-  readonly links: SourceLinks;
-  readonly progress: ProgressSignal;
+  readonly channel: ImportChannel;
   readonly commandKeys: CommandKeys;
   readonly indexes: IndexCopier | null;
+  readonly status: StatusLine;
 }
 
-export class Follower {
+export class StreamFollower {
   /** The number of writes that the primaries have reported. */
   writeCount = 0;
   /** If set, it is called for every key that has been written in the cluster. */
   onWritten: ((key: DatabaseKey) => void) | null = null;
   /** If set, writes are no longer replayed, and it receives the keys of each. */
   onSlipped: ((keys: readonly Buffer[]) => void) | null = null;
+  readonly links: SourceLinks;
   readonly #options: FollowerOptions;
+  readonly #progress = new ProgressSignal();
   readonly #replayer: Replayer;
   readonly #uncertain: UncertainKeys;
   #staleKeys: {
@@ -61,8 +64,16 @@ export class Follower {
   readonly #indexChanges = { seen: 0, copied: 0 };
   #isStopped = false;
 
-  constructor(options: FollowerOptions) {
+  /** `psync` is the name of a renamed PSYNC. */
+  constructor(options: FollowerOptions, psync: string | undefined) {
+    const { sides, status } = options;
     this.#options = options;
+    this.links = new SourceLinks({
+      ...sides,
+      psync,
+      progress: this.#progress,
+      notify: status.notify,
+    });
     const replayer = new Replayer(options);
     this.#replayer = replayer;
     const onCopied = (key: DatabaseKey): void => this.onWritten?.(key);
@@ -71,7 +82,7 @@ export class Follower {
 
   /** The lag is the age of the oldest write that is known and not yet replayed. */
   get status(): string {
-    const { links, report } = this.#options;
+    const { links } = this;
     const lagSeconds = Math.max(0, performance.now() - links.unreadSinceMs) / 1000;
     return [
       `lag ${lagSeconds.toFixed(1)} s`,
@@ -81,7 +92,7 @@ export class Follower {
         : []),
       `${counted(this.#replayer.uncertain.size + this.#uncertain.migrating.size)} queued`,
       `${bytesText(links.unreadBytes)} unread`,
-      `${report.changed} changes copied`,
+      `${this.#options.report.changed} changes copied`,
     ].join(", ");
   }
 
@@ -90,9 +101,20 @@ export class Follower {
     return this.#uncertain.migrating.size > 0;
   }
 
+  /** Receives the snapshots, which `run` loads. @throws CliError */
+  async start(): Promise<void> {
+    const { sides, status, report, selection } = this.#options;
+    const total = selection.hasPatterns
+      ? ""
+      : ` of ${counted(keyCount(await sides.source.sizes()))}`;
+    status.show(() => `receiving the snapshot: ${bytesText(this.links.snapshotBytes)}`);
+    await Promise.race([this.links.start(), this.links.failure]);
+    status.log(() => `copying: ${report.written}${total}, ${this.status}`);
+  }
+
   /** Works until `stop` is called. @throws CliError */
   async run(): Promise<void> {
-    const { progress } = this.#options;
+    const progress = this.#progress;
     while (!this.#isStopped) {
       const { next } = progress;
       if (await this.#step()) progress.signal();
@@ -102,19 +124,20 @@ export class Follower {
 
   stop(): void {
     this.#isStopped = true;
-    this.#options.progress.signal();
+    this.#progress.signal();
   }
 
   /** Resolves when the cluster has all writes that the source has acknowledged until now. */
-  async catchUp(): Promise<readonly PrimaryState[]> {
-    const { links, progress } = this.#options;
+  async catchUp(): Promise<readonly LinkState[]> {
+    const { links } = this;
+    const progress = this.#progress;
     const replayer = this.#replayer;
     for (;;) {
       const states = await links.check();
       const { generation } = links;
       const isCurrent = (): boolean =>
         links.generation === generation && states.every(({ feed }) => feed.isLinked);
-      const hasArrived = ({ feed, offset }: PrimaryState): boolean =>
+      const hasArrived = ({ feed, offset }: LinkState): boolean =>
         feed.isLoaded && feed.offset >= offset;
       await progress.until(
         () => !isCurrent() || (links.staleSlots.length === 0 && states.every(hasArrived)),
@@ -134,7 +157,7 @@ export class Follower {
 
   /** Returns false if there was nothing to do. */
   async #step(): Promise<boolean> {
-    const { links } = this.#options;
+    const { links } = this;
     let hasWorked = await this.#loadSnapshots();
     this.#uncertain.review();
     for (const feed of links.feeds.filter(({ isLoaded }) => isLoaded)) {
@@ -155,25 +178,22 @@ export class Follower {
   /** All snapshots are checked before any is written. */
   async #loadSnapshots(): Promise<boolean> {
     const options = this.#options;
-    const { world, sides, channel, links, report, ownKeys } = options;
-    const loads = links.feeds.flatMap((feed) => {
+    const { channel, report, ownKeys } = options;
+    const loads = this.links.feeds.flatMap((feed) => {
       const file = feed.snapshot;
       feed.snapshot = null;
       return file === null ? [] : [{ feed, file, keys: feed.isSuccessor ? new KeySet() : null }];
     });
     try {
       for (const { file, keys } of loads) {
-        const checking = snapshotOptions(options.onConflict, (key) => keys?.add(key));
-        await checkFile(world, file, { ...options, ...checking }, sides.cluster);
+        await copyFile(withoutReport(options), file, null, { onKey: (key) => keys?.add(key) });
       }
-      const writing = snapshotOptions(options.onConflict, (key) => void ownKeys.delete(key));
       for (const { feed, file, keys } of loads) {
         const { written } = report;
         // A replica passes on the stream of its primary, which does not begin with SELECT.
         const onFacts = (facts: ReadonlyMap<string, string>): void =>
           feed.select(Number(facts.get("repl-stream-db") ?? 0));
-        const copying = { ...options, ...writing, onFacts };
-        await copyFile(world, file, copying, channelSessions(channel), report);
+        await copyFile(options, file, channel, { onKey: (key) => ownKeys.delete(key), onFacts });
         if (keys !== null) {
           const removed = await this.#removeOthers(feed.slots, keys);
           report.written = Math.max(written - removed, keys.size);
@@ -181,6 +201,7 @@ export class Follower {
         this.#indexChanges.seen++;
         feed.isLoaded = true;
       }
+      if (loads.length > 0) options.status.show(() => `following: ${this.status}`);
     } finally {
       await Promise.all(loads.map(({ file }) => file.close()));
     }
@@ -206,8 +227,8 @@ export class Follower {
   }
 
   async #replay(feed: ChangeFeed, units: readonly Unit[]): Promise<void> {
-    const { links, sides } = this.#options;
-    const isCluster = sides.source.topology.kind === "cluster";
+    const { links } = this;
+    const isCluster = this.#options.sides.source.topology.kind === "cluster";
     const gone =
       isCluster && this.onSlipped === null ? await this.#migratedKeys(feed, units) : null;
     const isUnowned = (name: string): boolean =>
@@ -238,12 +259,10 @@ export class Follower {
   #add(command: StreamCommand, origin: WriteOrigin): boolean {
     // SORT may read any key, also one whose copy is newer than this write.
     const isUnknown = command.name === "sort" && this.#uncertain.hasCopiesAhead;
-    const isAdded = this.#replayer.add(
+    return this.#replayer.add(
       command,
       isUnknown ? { ...origin, stateOf: () => "unknown" } : origin,
     );
-    if (isAdded) this.#options.report.changed++;
-    return isAdded;
   }
 
   #namedKeys({ words }: StreamCommand): readonly Buffer[] {
@@ -269,15 +288,15 @@ export class Follower {
 
   /** Handles a write of which Ferrite knows no key. @throws CliError if its effect cannot be followed */
   async #takeOther(command: StreamCommand, origin: WriteOrigin): Promise<void> {
-    const { sides, links, report, indexes, commandKeys } = this.#options;
+    const { channel, selection, report, indexes, commandKeys } = this.#options;
     const { name, words, database } = command;
     const slots = flushedSlots(command);
-    if (slots !== null) return links.markStale(slots);
+    if (slots !== null) return this.links.markStale(slots);
     if (name === "function") {
       // A library is loaded on every primary of a cluster, and each one reports it.
       if (isDeepStrictEqual(words, this.#lastLibraryCommand)) return;
       this.#lastLibraryCommand = words;
-      if (await runLibraryCommand(sides.cluster.first, words, report)) report.changed++;
+      if (await runLibraryCommand(channel, words, report)) report.changed++;
       return;
     }
     if (INDEX_COMMAND.test(name)) {
@@ -285,7 +304,8 @@ export class Follower {
       this.#indexChanges.seen++;
       return;
     }
-    if (name === "flushdb" && database >= DATABASES) return;
+    if (name === "flushdb" && (selection.databaseOf(database) ?? 0) >= DATABASES) return;
+    if (SWEEPING.has(name) && !sweepsSelection(command, selection)) return;
     await this.#flush();
     if (SWEEPING.has(name)) throw cannotFollow(`${name.toUpperCase()}, which replaced its keys`);
     const original = await commandKeys.originalName(name);
@@ -295,8 +315,8 @@ export class Follower {
         await this.#takeOther(restored, origin);
       return;
     }
-    const keys = await commandKeys.of(words);
-    for (const key of keys) this.#replayer.doubt({ database, name: key }, name);
+    const keys = (await commandKeys.of(words)).map((key) => ({ database, name: key }));
+    for (const key of selection.pick(keys)) this.#replayer.doubt(key, name);
     if (keys.length > 0) return;
     // A name that the source does not list may be the secret name of a renamed command.
     throw cannotFollow(
@@ -306,7 +326,7 @@ export class Follower {
 
   /** Makes the next keys of the stale slots uncertain. Returns false if there is nothing to do now. */
   async #doubtStaleKeys(): Promise<boolean> {
-    const { links } = this.#options;
+    const { links } = this;
     const { generation, staleSlots } = links;
     if (staleSlots.length === 0 || this.#replayer.uncertain.size > KEYS_AT_ONCE) return false;
     if (this.#staleKeys?.generation !== generation) {
@@ -323,11 +343,8 @@ export class Follower {
   }
 
   async *#keysOfBothSides(slots: SlotRanges): AsyncGenerator<readonly DatabaseKey[]> {
-    const { source } = this.#options.sides;
-    for (const database of (await source.sizes()).keys()) {
-      for await (const names of source.scan(database, slots)) {
-        yield names.filter((name) => isInSlots(name, slots)).map((name) => ({ database, name }));
-      }
+    for await (const { database, names } of this.#options.sides.source.scan(slots)) {
+      yield names.filter((name) => isInSlots(name, slots)).map((name) => ({ database, name }));
     }
     yield* this.#importedKeys(slots);
   }

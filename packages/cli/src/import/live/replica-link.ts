@@ -6,16 +6,23 @@
  *   $length, or $EOF:mark (40)    precedes the RDB file; the mark is repeated after it
  *   *3 $3 SET ...                 the writes from `offset` on; the source disconnects without regular ACKs
  */
+import { randomUUID } from "node:crypto";
 import type { Socket } from "node:net";
-import { connectionProblem, type NodeSession } from "../../connection/node-session.ts";
+import {
+  connectionProblem,
+  type NodeSession,
+  type Requester,
+} from "../../connection/node-session.ts";
 import { encodeCommands, RespError } from "../../connection/resp-value.ts";
 import { CliError } from "../../errors.ts";
 import { ByteSource } from "../../rdb/byte-source.ts";
+import { accepted, infoFields } from "../sessions.ts";
 
 const LINE_BYTES_MAX = 1024;
 const LINE_FEED = 0x0a;
 const PIECE_BYTES = 256 * 1024;
 const MARK_BYTES = 40;
+const WORD_TAIL_BYTES = 8;
 /** Redis disconnects after a minute without one (`repl-timeout`). */
 const ACKNOWLEDGE_INTERVAL_MS = 1000;
 /** A primary sends a line feed every second while it prepares a snapshot. This is the default of `repl-timeout`. */
@@ -31,6 +38,13 @@ export interface ReplicationPosition {
   readonly offset: number;
 }
 
+export interface LinkOptions {
+  readonly from?: ReplicationPosition | null;
+  readonly isFerrite?: boolean;
+  /** The name of PSYNC at the source. */
+  readonly psync?: string | undefined;
+}
+
 export class ReplicaLink {
   /** The primary's replication ID, which is new after a failover. */
   id = "";
@@ -44,6 +58,12 @@ export class ReplicaLink {
   readonly #socket: Socket;
   readonly #source: ByteSource;
   #timer: NodeJS.Timeout | undefined;
+  /** The end of the previous piece, in which a word may have begun. */
+  #tail = "";
+  #isSlotMoving = false;
+  #snapshotHead: string | null = null;
+  /** What `findPosition` has read. */
+  readonly #early: Buffer[] = [];
 
   private constructor(where: string, socket: Socket) {
     this.#where = where;
@@ -60,8 +80,7 @@ export class ReplicaLink {
    */
   static async open(
     session: NodeSession,
-    from: ReplicationPosition | null = null,
-    isFerrite = false,
+    { from = null, isFerrite = false, psync = "PSYNC" }: LinkOptions = {},
   ): Promise<ReplicaLink> {
     const [reply, , , allTypes] = await session.ask([
       ["REPLCONF", "capa", "eof", "capa", "psync2"],
@@ -80,7 +99,7 @@ export class ReplicaLink {
     const link = new ReplicaLink(session.where, session.handOver());
     link.isFerrite = isFerrite;
     try {
-      await link.#begin(from);
+      await link.#begin(from, psync);
       return link;
     } catch (error) {
       link.close();
@@ -88,16 +107,19 @@ export class ReplicaLink {
     }
   }
 
-  async #begin(from: ReplicationPosition | null): Promise<void> {
+  async #begin(from: ReplicationPosition | null, psync: string): Promise<void> {
     const words = from === null ? ["?", "-1"] : [from.id, String(from.offset + 1)];
-    this.#socket.write(encodeCommands([["PSYNC", ...words]]));
+    this.#socket.write(encodeCommands([[psync, ...words]]));
     const answer = await this.#line();
+    // Under another name, an unmodified Redis takes PSYNC for SYNC, and sends the snapshot at once.
+    if (answer.startsWith("$")) return void (this.#snapshotHead = answer);
     const [, what, id, offset] =
       /^\+(FULLRESYNC|CONTINUE)(?: (\w+))?(?: (\d+))?$/.exec(answer) ?? [];
     if (/^-(?:LOADING|NOMASTERLINK|BUSY)\b/.test(answer)) {
       throw new CliError("unreachable", `${this.#where}: ${answer.slice(1)}`);
     }
-    if (what === undefined) throw refusesReplicas(this.#where, answer.replace(/^-/, ""));
+    if (what === undefined)
+      throw refusesReplicas(this.#where, answer.replace(/^-/, "").replaceAll(psync, "PSYNC"));
     this.isContinued = from !== null && what === "CONTINUE";
     this.id = id ?? from?.id ?? "";
     this.offset = this.isContinued ? from!.offset : Number(offset);
@@ -106,7 +128,7 @@ export class ReplicaLink {
 
   /** Passes the snapshot to `write`, piece by piece. */
   async receiveSnapshot(write: (piece: Buffer) => Promise<void>): Promise<void> {
-    const head = await this.#line();
+    const head = this.#snapshotHead ?? (await this.#line());
     const mark = /^\$EOF:(.{40})$/.exec(head)?.[1];
     const length = /^\$(\d+)$/.exec(head)?.[1];
     if (mark !== undefined) await this.#receiveUntil(Buffer.from(mark, "latin1"), write);
@@ -115,14 +137,47 @@ export class ReplicaLink {
     this.#acknowledgeRegularly();
   }
 
-  /** The next bytes of the replication stream. */
-  nextPiece(): Promise<Buffer> {
-    return this.#source.takeSome(PIECE_BYTES);
+  /** SYNC does not name the position of its snapshot. It follows from that of a message, which a primary replicates. @throws CliError */
+  async findPosition(server: Requester): Promise<void> {
+    if (this.#snapshotHead === null) return;
+    const mark = randomUUID();
+    const [published, info] = await server.ask([["PUBLISH", mark, mark], ["INFO"]]);
+    accepted(server, "PUBLISH", published);
+    const facts = infoFields(accepted(server, "INFO", info) as string);
+    if (facts.get("role") !== "master" || facts.get("cluster_enabled") === "1")
+      throw refusesReplicas(this.#where, "it takes the command for SYNC");
+    const end = `${mark}\r\n$${mark.length}\r\n${mark}\r\n`;
+    let [tail, streamBytes] = ["", 0];
+    while (!tail.includes(end)) {
+      const piece = await this.#source.takeSome(PIECE_BYTES);
+      this.#early.push(piece);
+      streamBytes += piece.length;
+      tail = tail.slice(-end.length) + piece.toString("latin1");
+    }
+    const bytesAfter = tail.length - tail.indexOf(end) - end.length;
+    this.id = facts.get("master_replid")!;
+    this.offset = Number(facts.get("master_repl_offset")) - streamBytes + bytesAfter;
   }
 
-  /** The offset is always 0, so that WAIT does not count this link and FAILOVER does not choose it. */
-  #acknowledge(): void {
-    this.#socket.write(encodeCommands([["REPLCONF", "ACK", "0"]]));
+  /** The next bytes of the replication stream. */
+  async nextPiece(): Promise<Buffer> {
+    return this.#early.shift() ?? this.#source.takeSome(PIECE_BYTES);
+  }
+
+  /** CLUSTER SETSLOT fails in Valkey unless every replica acknowledges it at once. `piece` ends at `offset`. */
+  acknowledgeSlotMove(piece: Buffer, offset: number): void {
+    const text = this.#tail + piece.toString("latin1").toLowerCase();
+    const moveAt = text.lastIndexOf("\nsetslot\r");
+    this.#tail = text.slice(-WORD_TAIL_BYTES);
+    this.#isSlotMoving ||= moveAt >= 0;
+    if (!this.#isSlotMoving || text.lastIndexOf("\ngetack\r") <= moveAt) return;
+    this.#isSlotMoving = false;
+    this.#acknowledge(offset);
+  }
+
+  /** The offset is otherwise 0, so that WAIT does not count this link and FAILOVER does not choose it. */
+  #acknowledge(offset = 0): void {
+    this.#socket.write(encodeCommands([["REPLCONF", "ACK", String(offset)]]));
   }
 
   #acknowledgeRegularly(): void {
@@ -162,21 +217,19 @@ export class ReplicaLink {
       const byte = await this.#source.parse(() => this.#source.takeByte());
       if (byte !== LINE_FEED) bytes.push(byte);
       else if (bytes.length > 0) return Buffer.from(bytes).toString("latin1").replace(/\r$/, "");
-      if (bytes.length > LINE_BYTES_MAX) {
-        throw noReplication(this.#where);
-      }
+      if (bytes.length <= LINE_BYTES_MAX) continue;
+      // The code is not "unreachable", because a reconnect would receive the same data.
+      throw new CliError(
+        "refused",
+        `${this.#where}: the data received is not a replication stream`,
+      );
     }
   }
 }
 
-/** The code is not "unreachable", because a reconnect would receive the same data. */
-function noReplication(where: string): CliError {
-  return new CliError("refused", `${where}: the data received is not a replication stream`);
-}
-
 function refusesReplicas(where: string, answer: string): CliError {
   const text = answer.replace(/^ERR /, "").trim();
-  const fix = "`--scan` copies key by key, but may miss concurrent writes";
+  const fix = "name a renamed PSYNC with `--psync-command`, or copy key by key with `--scan`";
   return new CliError("refused", `${where} does not accept replicas (${text}): ${fix}`);
 }
 

@@ -12,8 +12,8 @@ import { keyText } from "../../terminal/key-text.ts";
 import { printable } from "../../terminal/table.ts";
 import type { Sides } from "../compare/comparison.ts";
 import { nameList } from "../import-report.ts";
-import { accepted, readInfo, reconnecting, type Address } from "../source/source-topology.ts";
-import type { ChangeFeed } from "./change-feed.ts";
+import { readInfo, reconnecting, runAt, type Address } from "../sessions.ts";
+import { EventFollower } from "./event-follower.ts";
 import type { SourceLinks } from "./source-links.ts";
 import { WriteFence } from "./write-fence.ts";
 
@@ -23,8 +23,6 @@ const HOLD_MS = 10 * 365 * 86_400_000;
 const RENEW_INTERVAL_MS = 250;
 /** The source must be without clients for this long, because a client may be about to reconnect. */
 const QUIET_MS = 3000;
-/** The limit on the wait for the last bytes of the stream. */
-const DRAIN_TIMEOUT_MS = 10_000;
 /** Further keys of slipped writes are not counted. */
 const SLIPPED_KEYS_MAX = 100_000;
 const ADDRESSES_SHOWN = 3;
@@ -51,7 +49,7 @@ export class SlippedWrites {
 
 export interface SourceHoldOptions {
   readonly sides: Sides;
-  readonly links: SourceLinks;
+  readonly links: SourceLinks | EventFollower;
   readonly stop: AbortSignal;
   /** The cutover begins when this file exists. Null means at once. */
   readonly file: string | null;
@@ -62,13 +60,12 @@ export interface SourceHoldOptions {
 
 interface HeldServer {
   readonly address: Address;
-  /** Null for a replica. */
-  readonly feed: ChangeFeed | null;
+  readonly isPrimary: boolean;
   /** Until then, a failed renewal is taken for a short outage. */
   pausedUntilMs: number;
   isShutDown: boolean;
-  /** The replication offset at the latest renewal. */
-  offset: number;
+  /** INFO replication of a primary at the latest renewal. */
+  facts: ReadonlyMap<string, string>;
   /** The address of each client, or null if the server does not show it. */
   clients: readonly Client[];
   /** Whether a failed renewal has been reported. */
@@ -99,8 +96,9 @@ export class SourceHold {
     const { sides, links, stop, file, pauseTimeoutMs, names, notify } = this.#options;
     // Sentinel may name Ferrite as the primary from now on, and the importer's own connections must not count as clients.
     await links.stopChecking();
+    sides.source.topology.disconnect();
     sides.source.closeSessions();
-    for (const feed of links.feeds) this.#add(feed.primary, feed, pausedUntilMs);
+    for (const primary of sides.source.topology.primaries) this.#add(primary, true, pausedUntilMs);
     let reported = 0;
     for (let quietSinceMs = Date.now(); ;) {
       const isConfirmed = stop.aborted || (file !== null && !existsSync(file));
@@ -128,13 +126,21 @@ export class SourceHold {
 
   /** Makes every running server refuse writes, and reads those that it has accepted until then. */
   async #fence(): Promise<readonly WriteFence[]> {
-    const { source } = this.#options.sides;
+    const {
+      links,
+      sides: { source },
+    } = this.#options;
     const running = [...this.#servers.values()].filter(({ isShutDown }) => !isShutDown);
     const fences = await Promise.all(
       running.map(({ address }) => WriteFence.raise(address, source.at(address))),
     );
     await Promise.all(running.map((server) => this.#renew(server)));
-    await this.#drain();
+    for (const { address, isPrimary, facts, isShutDown } of this.#servers.values()) {
+      // A shutdown ends the events, and does not say how many there were.
+      if (!isPrimary || (isShutDown && links instanceof EventFollower)) continue;
+      const doubt = await links.drain(address, facts);
+      this.#doubt ??= doubt;
+    }
     await Promise.all(fences.map((fence) => fence.endPause()));
     return fences;
   }
@@ -143,33 +149,36 @@ export class SourceHold {
     return [...this.#servers.values()].flatMap(({ clients }) => clients);
   }
 
-  #add(address: Address, feed: ChangeFeed | null, pausedUntilMs: number): void {
+  #add(address: Address, isPrimary: boolean, pausedUntilMs: number): void {
     const name = formatHostPort(address);
     if (this.#servers.has(name)) return;
-    const unseen = { offset: 0, clients: [], isReported: false, isShutDown: false };
-    this.#servers.set(name, { address, feed, pausedUntilMs, ...unseen });
+    const unseen = {
+      facts: new Map<string, string>(),
+      clients: [],
+      isReported: false,
+      isShutDown: false,
+    };
+    this.#servers.set(name, { address, isPrimary, pausedUntilMs, ...unseen });
   }
 
   async #renew(held: HeldServer): Promise<void> {
-    const { sides, pauseTimeoutMs, notify } = this.#options;
+    const { sides, links, pauseTimeoutMs, notify } = this.#options;
     const server = sides.source.at(held.address);
     const untilMs = Date.now() + pauseTimeoutMs;
     try {
-      const [reply] = await reconnecting(() =>
-        server.ask([["CLIENT", "PAUSE", String(HOLD_MS), "WRITE"]]),
-      );
-      accepted(server, "CLIENT PAUSE", reply);
+      await runAt(server, "CLIENT", "PAUSE", String(HOLD_MS), "WRITE");
       held.pausedUntilMs = untilMs;
       held.isShutDown = false;
-      held.clients = await reconnecting(() => readClients(server));
-      if (held.feed !== null)
-        this.#check(held, held.feed, await reconnecting(() => readInfo(server, "replication")));
+      const isSubscribed = held.isPrimary && links instanceof EventFollower;
+      held.clients = await reconnecting(() => readClients(server, isSubscribed));
+      if (held.isPrimary)
+        this.#check(held, await reconnecting(() => readInfo(server, "replication")));
     } catch (error) {
       if (!(error instanceof CliError)) throw error;
       // A server that has been shut down accepts no writes, and its link has delivered all that it had.
       const isShutDown = isRefusedConnection(error);
       held.isShutDown = isShutDown;
-      if (isShutDown || held.feed === null) held.clients = [];
+      if (isShutDown || !held.isPrimary) held.clients = [];
       else if (Date.now() < held.pausedUntilMs) held.clients = [null];
       else {
         held.clients = [];
@@ -181,49 +190,40 @@ export class SourceHold {
     }
   }
 
-  #check(held: HeldServer, feed: ChangeFeed, facts: ReadonlyMap<string, string>): void {
-    const where = formatHostPort(held.address);
-    held.offset = Number(facts.get("master_repl_offset"));
-    if (facts.get("role") !== "master" || facts.get("master_replid") !== feed.id) {
-      this.#doubt ??= `${where} has restarted or is no longer the primary`;
-    }
-    if (this.#options.sides.source.topology.kind === "server") return;
+  #check(held: HeldServer, facts: ReadonlyMap<string, string>): void {
+    const { topology } = this.#options.sides.source;
+    held.facts = facts;
+    if (facts.get("role") === "slave")
+      this.#doubt ??= `${formatHostPort(held.address)} is no longer the primary`;
+    if (topology.kind === "server") return;
     // Sentinel takes a paused primary for failed. A paused replica is not promoted, and would accept no write if it were.
     for (const [name, value] of facts) {
       const [, host, port] = /^ip=([^,]+),port=([1-9]\d*),/.exec(value) ?? [];
       if (/^slave\d+$/.test(name) && host !== undefined)
-        this.#add({ host, port: Number(port) }, null, 0);
-    }
-  }
-
-  /** Waits until the streams have been read as far as the primaries have written them. */
-  async #drain(): Promise<void> {
-    const timeout = AbortSignal.timeout(DRAIN_TIMEOUT_MS);
-    for (const { feed, offset, address } of this.#servers.values()) {
-      if (feed === null) continue;
-      const isReading = (): boolean => feed.offset < offset && (feed.isLinked || !feed.isDrained);
-      while (isReading() && !timeout.aborted) await pause(10, timeout);
-      if (feed.offset < offset)
-        this.#doubt ??= `the replication link to ${formatHostPort(address)} broke`;
+        this.#add(topology.locate({ host, port: Number(port) }), false, 0);
     }
   }
 }
 
-/** The connections that may write: all but this one, replication links and Sentinels. */
-async function readClients(server: Requester): Promise<readonly Client[]> {
+/** The connections that may write: all but the importer's own, replication links and Sentinels. */
+async function readClients(server: Requester, isSubscribed: boolean): Promise<readonly Client[]> {
   const [list] = await server.ask([["CLIENT", "LIST"]]);
   if (typeof list === "string") {
     const lines = list.split("\n");
     const own = lines.findLast((line) => / cmd=client(?:\|list)? /.test(line));
+    const subscriber = isSubscribed && lines.findLast((line) => line.includes(" cmd=psubscribe "));
     // A sharded Ferrite lists the clients of all shards, and each shard is asked.
     return lines
-      .filter((line) => line !== "" && !/ name=sentinel-| flags=\w*[SM]/.test(line))
+      .filter(
+        (line) =>
+          line !== "" && line !== subscriber && !/ name=sentinel-| flags=\w*[SM]/.test(line),
+      )
       .filter((line) => line !== own && (own === undefined || shardOf(line) === shardOf(own)))
       .map((line) => printable(/ addr=(\S+)/.exec(line)?.[1] ?? ""));
   }
   // A user without CLIENT LIST learns only the numbers, which include Sentinels and a replica's link to its primary.
   const facts = await readInfo(server, "default");
-  const own = facts.get("master_link_status") === "up" ? 2 : 1;
+  const own = facts.get("master_link_status") === "up" || isSubscribed ? 2 : 1;
   const length = Number(facts.get("connected_clients")) - own;
   return Array.from({ length }, () => null);
 }

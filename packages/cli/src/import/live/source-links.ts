@@ -4,8 +4,16 @@ import { formatHostPort } from "@ferrite/node/config";
 import { commonSlots, joinSlots, withoutSlots, type SlotRanges } from "@ferrite/node/slots";
 import { CliError, unreachable } from "../../errors.ts";
 import { pause, untilStopped } from "../../stop-signal.ts";
-import type { SourceSessions } from "../source/source-sessions.ts";
-import { accepted, readInfo, reconnecting, type Primary } from "../source/source-topology.ts";
+import {
+  OUTAGE_TIMEOUT_MS,
+  readInfo,
+  reconnecting,
+  runAt,
+  type Address,
+  type Primary,
+} from "../sessions.ts";
+import { lostData } from "../source/source-checks.ts";
+import type { Source } from "../source/source-topology.ts";
 import { ChangeFeed, receiveSnapshot } from "./change-feed.ts";
 import { ReplicaLink } from "./replica-link.ts";
 
@@ -29,13 +37,14 @@ export class ProgressSignal {
   }
 }
 
-/** A longer outage needs an operator. */
-export const OUTAGE_TIMEOUT_MS = 600_000;
+/** The limit on the wait for the last bytes of the stream. */
+const DRAIN_TIMEOUT_MS = 10_000;
 const CHECK_INTERVAL_MS = 1000;
 
 export interface SourceLinksOptions {
   readonly progress: ProgressSignal;
-  readonly source: SourceSessions;
+  readonly source: Source;
+  readonly psync?: string | undefined;
   readonly notify: (text: string) => void;
 }
 
@@ -53,11 +62,13 @@ interface Followed {
 
 /** The state of one primary at a check. */
 export interface PrimaryState {
-  readonly primary: Primary;
-  readonly feed: ChangeFeed;
-  readonly offset: number;
   readonly isPrimary: boolean;
   readonly replicas: number;
+}
+
+export interface LinkState extends PrimaryState {
+  readonly feed: ChangeFeed;
+  readonly offset: number;
 }
 
 export class SourceLinks {
@@ -74,7 +85,7 @@ export class SourceLinks {
   /** By address. It includes the feeds without a link, which a new link may continue. */
   readonly #followed = new Map<string, Followed>();
   readonly #opening = new Set<{ close(): void }>();
-  #nextCheck = Promise.withResolvers<readonly PrimaryState[]>();
+  #nextCheck = Promise.withResolvers<readonly LinkState[]>();
   #wake = new AbortController();
   #outageSinceMs = Infinity;
   /** The slots that any feed has had. */
@@ -134,7 +145,7 @@ export class SourceLinks {
   }
 
   /** Resolves after the next check that begins from now on and finds every primary linked. */
-  check(): Promise<readonly PrimaryState[]> {
+  check(): Promise<readonly LinkState[]> {
     if (this.#outageSinceMs === Infinity) this.#wake.abort();
     return this.#nextCheck.promise;
   }
@@ -144,6 +155,18 @@ export class SourceLinks {
     this.#isChecking = false;
     this.#wake.abort();
     await untilStopped(this.#checking, AbortSignal.timeout(CHECK_INTERVAL_MS));
+  }
+
+  /** Reads the stream as far as `facts`, from the server's INFO, say that it is written. Returns why a write may have gone unnoticed. */
+  async drain(address: Address, facts: ReadonlyMap<string, string>): Promise<string | null> {
+    const { feed } = this.#at(address)!;
+    const where = formatHostPort(address);
+    if ((facts.get("master_replid") ?? feed.id) !== feed.id) return `${where} has restarted`;
+    const offset = Number(facts.get("master_repl_offset"));
+    const timeout = AbortSignal.timeout(DRAIN_TIMEOUT_MS);
+    const isReading = (): boolean => feed.offset < offset && (feed.isLinked || !feed.isDrained);
+    while (isReading() && !timeout.aborted) await pause(10, timeout);
+    return feed.offset < offset ? `the replication link to ${where} broke` : null;
   }
 
   async close(): Promise<void> {
@@ -160,7 +183,7 @@ export class SourceLinks {
     this.generation++;
   }
 
-  #at(primary: Primary): Followed | undefined {
+  #at(primary: Address): Followed | undefined {
     return this.#followed.get(formatHostPort(primary));
   }
 
@@ -189,7 +212,7 @@ export class SourceLinks {
     this.#options.notify(`${message}; trying again`);
   }
 
-  async #checkAll(): Promise<readonly PrimaryState[]> {
+  async #checkAll(): Promise<readonly LinkState[]> {
     const { topology } = this.#options.source;
     await topology.refresh();
     if (!this.#isChecking) return [];
@@ -197,7 +220,7 @@ export class SourceLinks {
     const current = new Set(primaries.map((primary) => formatHostPort(primary)));
     const former = [...this.#followed].filter(([address]) => !current.has(address));
     for (const [, { feed }] of former) feed.unlink();
-    const states: PrimaryState[] = [];
+    const states: LinkState[] = [];
     for (const primary of primaries) states.push(await this.#check(primary));
     // No primary has continued these feeds, so their slots have moved.
     for (const [address, { feed }] of this.#followed) {
@@ -208,14 +231,11 @@ export class SourceLinks {
     return states;
   }
 
-  async #check(primary: Primary, mayLink = true): Promise<PrimaryState> {
+  async #check(primary: Primary, mayLink = true): Promise<LinkState> {
     const { source } = this.#options;
     const server = source.at(primary);
     // After a read, a Ferrite follower has applied every write that any node has acknowledged.
-    if (this.#at(primary)?.feed.isFerrite === true) {
-      const [size] = await reconnecting(() => server.ask([["DBSIZE"]]));
-      accepted(server, "DBSIZE", size);
-    }
+    if (this.#at(primary)?.feed.isFerrite === true) await runAt(server, "DBSIZE");
     const facts = await reconnecting(() => readInfo(server, "replication"));
     const isPrimary = facts.get("role") === "master";
     if (!isPrimary && source.topology.kind !== "server") {
@@ -241,7 +261,7 @@ export class SourceLinks {
     followed.checkedAtMs = performance.now();
     followed.writtenOffset = offset;
     if (feed.offset >= followed.mark.offset) followed.mark = { offset, atMs: performance.now() };
-    return { primary, feed, offset, isPrimary, replicas: Number(facts.get("connected_slaves")) };
+    return { feed, offset, isPrimary, replicas: Number(facts.get("connected_slaves")) };
   }
 
   #takeSlots(feed: ChangeFeed, primary: Primary): void {
@@ -314,14 +334,15 @@ export class SourceLinks {
     let feed = before?.feed;
     try {
       if (this.isClosed) session.close();
-      link = await ReplicaLink.open(
-        session,
-        feed === undefined ? null : { id: feed.id, offset: feed.receivedOffset },
-        server.has("ferrite_version"),
-      );
+      link = await ReplicaLink.open(session, {
+        from: feed === undefined ? null : { id: feed.id, offset: feed.receivedOffset },
+        isFerrite: server.has("ferrite_version"),
+        psync: this.#options.psync,
+      });
       if (feed === undefined || !link.isContinued) {
         const onBytes = (count: number): void => void (this.snapshotBytes += count);
         const snapshot = await receiveSnapshot(link, `the snapshot of ${address}`, onBytes);
+        await link.findPosition(this.#options.source.at(primary));
         feed = new ChangeFeed(link, before?.feed.primary ?? primary, snapshot, this.#isChecking);
       }
     } catch (error) {
@@ -365,10 +386,4 @@ function hasRestarted(
     return server.get("run_id") !== before.runId;
   const uptimeMsMax = (Number(server.get("uptime_in_seconds")) + 1) * 1000;
   return performance.now() - uptimeMsMax > before.checkedAtMs;
-}
-
-/** Following a server that has lost data would delete what may be the last copy. */
-function lostData(what: string): CliError {
-  const fix = "to copy the source as it is now, start over with an empty cluster";
-  return new CliError("refused", `${what}. The cluster keeps its keys; ${fix}`);
 }

@@ -11,7 +11,7 @@ export class StatusLine {
   readonly #timer: NodeJS.Timeout | undefined;
   #status: (() => string) | null = null;
 
-  /** Without `isLogged`, nothing but notices is written to a file or a pipe. The caller must close the result. */
+  /** Without `isLogged`, nothing but notices is written to a file or a pipe. The caller must dispose of the result. */
   constructor(world: World, isLogged: boolean) {
     this.#world = world;
     this.#line = new ProgressLine(world.screens.notices);
@@ -23,6 +23,7 @@ export class StatusLine {
   }
 
   show(status: () => string): void {
+    this.#line.clear();
     this.#status = status;
   }
 
@@ -42,7 +43,7 @@ export class StatusLine {
     this.#line.clear();
   }
 
-  close(): void {
+  [Symbol.dispose](): void {
     clearInterval(this.#timer);
     this.#line.clear();
   }

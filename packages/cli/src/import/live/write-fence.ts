@@ -1,10 +1,9 @@
 /** Makes a server of the source refuse writes after a cutover, until the operator undoes that. */
 import { formatHostPort } from "@ferrite/node/config";
 import type { Requester } from "../../connection/node-session.ts";
-import type { RespValue } from "../../connection/resp-value.ts";
 import { CliError } from "../../errors.ts";
 import { printable } from "../../terminal/table.ts";
-import { accepted, readInfo, reconnecting, type Address } from "../source/source-topology.ts";
+import { readInfo, reconnecting, runAt, type Address } from "../sessions.ts";
 
 /** No primary has this many replicas, so it replies NOREPLICAS to every write. */
 const UNREACHABLE_REPLICAS = "1000000";
@@ -41,7 +40,7 @@ export class WriteFence {
   /** Ends the pause of a server that refuses writes, so that its waiting clients get an error. */
   async endPause(): Promise<void> {
     try {
-      if (this.isRefusing) return void (await this.#run("CLIENT", "UNPAUSE"));
+      if (this.isRefusing) return void (await runAt(this.#server, "CLIENT", "UNPAUSE"));
     } catch (error) {
       // If CLIENT UNPAUSE fails, the source stays paused, and the importer prints how to unpause it.
       if (!(error instanceof CliError)) throw error;
@@ -63,7 +62,7 @@ export class WriteFence {
 
   /** The setting is replicated and durable. */
   async #fenceFerrite(): Promise<void> {
-    await this.#run("CONFIG", "SET", "read-only", "yes");
+    await runAt(this.#server, "CONFIG", "SET", "read-only", "yes");
     this.#undo.push("config set read-only no");
     // A shard passes the change on to the first shard, and gets it back a moment later.
     this.isRefusing = (await this.#get("read-only")) === "yes";
@@ -72,29 +71,24 @@ export class WriteFence {
   async #fenceRedis(): Promise<void> {
     const replicas = await this.#get("min-replicas-to-write");
     if ((await this.#get("min-replicas-max-lag")) === "0") {
-      await this.#run("CONFIG", "SET", "min-replicas-max-lag", LAG_SECONDS);
+      await runAt(this.#server, "CONFIG", "SET", "min-replicas-max-lag", LAG_SECONDS);
       this.#undo.push("config set min-replicas-max-lag 0");
     }
-    await this.#run("CONFIG", "SET", "min-replicas-to-write", UNREACHABLE_REPLICAS);
+    await runAt(this.#server, "CONFIG", "SET", "min-replicas-to-write", UNREACHABLE_REPLICAS);
     // An earlier cutover may have set the same value.
     const former = replicas === UNREACHABLE_REPLICAS ? "0" : replicas;
     this.#undo.push(`config set min-replicas-to-write ${former}`);
     this.isRefusing = true;
-    await this.#run("CONFIG", "REWRITE");
+    await runAt(this.#server, "CONFIG", "REWRITE");
     this.#undo.push("config rewrite");
   }
 
   /** The value goes into a command for the operator's shell, so it must be a plain word. */
   async #get(name: string): Promise<string> {
-    const reply = await this.#run("CONFIG", "GET", name);
+    const reply = await runAt(this.#server, "CONFIG", "GET", name);
     const value: unknown = Array.isArray(reply) ? reply[1] : null;
     if (typeof value === "string" && /^\w+$/.test(value)) return value;
     throw new CliError("refused", `${this.#server.where} does not show its ${name}`);
-  }
-
-  async #run(...words: readonly string[]): Promise<RespValue> {
-    const [reply] = await reconnecting(() => this.#server.ask([words]));
-    return accepted(this.#server, `${words[0]} ${words[1]}`, reply);
   }
 }
 

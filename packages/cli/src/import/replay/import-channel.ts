@@ -2,107 +2,19 @@
  * Writes to the cluster with FERRITE.IMPORT, which applies each request exactly once, however often it is sent. While
  * the channel is open, the cluster removes no expired key that it has written.
  */
-import { randomUUID, randomBytes } from "node:crypto";
-import { refused, Requester } from "../../connection/node-session.ts";
+import { randomUUID } from "node:crypto";
+import { ALL_SLOTS, slotOf } from "@ferrite/node/slots";
+import { refused, type Requester } from "../../connection/node-session.ts";
 import { RespError, type Word, type RespValue } from "../../connection/resp-value.ts";
 import { CliError } from "../../errors.ts";
 import { pause, untilStopped } from "../../stop-signal.ts";
-import { REDIRECTS_MAX, type DatabaseSessions } from "../database-sessions.ts";
-import { refusedKey, keyOfRequest, writeInParts, type Writable } from "../key-request.ts";
-import { scanKeys, toBytes, type DatabaseKey } from "../keys.ts";
-import { slotOf } from "@ferrite/node/slots";
+import type { Cluster } from "../cluster-topology.ts";
+import { refusedKey, type Request } from "../key-request.ts";
+import { toBytes, type DatabaseKey } from "../keys.ts";
+import { ownerOf, REDIRECT_DELAY_MS } from "../sessions.ts";
 
-type Request = readonly Word[];
-
-/** A key with this expiry time is hidden from clients, and is removed when the import is over. */
-const HIDDEN = "2";
-
-/** The sessions of `copyFile`. */
-export function channelSessions(channel: ImportChannel): Pick<DatabaseSessions, "first" | "of"> {
-  const of = (database: number): Promise<Requester> => {
-    channel.cluster.requireDatabase(database);
-    return Promise.resolve(new ChannelWriter(channel, database));
-  };
-  return { first: channel.cluster.first, of };
-}
-
-/**
- * Lets the code that writes whole keys use an import channel as if it were a session with one database. A write that succeeds has
- * the reply OK.
- */
-export class ChannelWriter extends Requester {
-  readonly where: string;
-  readonly #channel: ImportChannel;
-  readonly #database: number;
-  /** If set, all writes go to this key instead of their own. */
-  readonly #hiddenKey: Buffer | null;
-
-  constructor(channel: ImportChannel, database: number, hiddenKey: Buffer | null = null) {
-    super();
-    this.where = channel.cluster.first.where;
-    this.#channel = channel;
-    this.#database = database;
-    this.#hiddenKey = hiddenKey;
-  }
-
-  async ask(requests: readonly Request[]): Promise<readonly RespValue[]> {
-    if (requests[0]?.[0] === "CONFIG") return this.#channel.cluster.first.ask(requests);
-    const hidden = this.#hiddenKey;
-    const all =
-      hidden === null
-        ? requests
-        : [...requests.map((words) => withKey(words, hidden)), ["PEXPIREAT", hidden, HIDDEN]];
-    const replies: RespValue[] = requests.map(() => "OK");
-    const writes = all.map((words, at) => this.#writeOf(words, hidden === null ? at : 0, at));
-    await this.#channel.apply(writes, {
-      refused: ({ at }, text) => void (replies[at] = new RespError(text)),
-    });
-    return replies;
-  }
-
-  /** Builds a large value under a hidden name. Returns the commands that replace the key with it. @throws CliError */
-  async buildHidden(key: Writable): Promise<readonly Request[]> {
-    const { name, expireAtMs } = key;
-    const hidden = hiddenKeyBeside(name);
-    const parts = new ChannelWriter(this.#channel, this.#database, hidden);
-    await writeInParts(parts, { ...key, expireAtMs: null }, { mayBeThere: false });
-    const expiry =
-      expireAtMs === null ? ["PERSIST", hidden] : ["PEXPIREAT", hidden, `${expireAtMs}`];
-    return [expiry, ["RENAME", hidden, name]];
-  }
-
-  /** Builds a large value, and then replaces the key in one step. @throws CliError */
-  async replaceInParts(key: Writable): Promise<void> {
-    const { name } = key;
-    const writes = (await this.buildHidden(key)).map((words) => this.#writeOf(words, 0, 0));
-    await this.#channel.apply(writes, {
-      refused(_, text) {
-        throw refusedKey(name, new RespError(text));
-      },
-    });
-  }
-
-  #writeOf(words: Request, unit: number, at: number): Write & { readonly at: number } {
-    return { database: this.#database, words, key: keyOfRequest(words), unit, at };
-  }
-}
-
-function withKey(words: Request, key: Buffer): Request {
-  return words.with(words[0] === "XGROUP" ? 2 : 1, key);
-}
-
-/** For each slot, a number that hashes to it. It is filled as far as needed. */
-const tags = { bySlot: new Map<number, number>(), next: 0 };
-
-/** A new name in the slot of `name`. */
-function hiddenKeyBeside(name: Buffer): Buffer {
-  const slot = slotOf(name);
-  for (; !tags.bySlot.has(slot); tags.next++) {
-    tags.bySlot.set(slotOf(Buffer.from(String(tags.next))), tags.next);
-  }
-  return Buffer.from(`ferrite-import:{${tags.bySlot.get(slot)}}:${randomBytes(8).toString("hex")}`);
-}
-
+/** A slot is paused for a moment while it moves. */
+const REDIRECTS_MAX = 1200;
 /** As many as the cluster has for each import. */
 const LANES = 8;
 /** The cluster ends an import that is silent for 15 minutes, and a new shard must learn of it soon. */
@@ -137,8 +49,13 @@ export interface WriteHooks<W> {
   refused(write: W, errorText: string): void;
 }
 
+/** Where keys are written: the channel, or the private state of a dry run. */
+export interface Target extends Pick<ImportChannel, "apply" | "run"> {
+  readonly cluster: Cluster | null;
+}
+
 export class ImportChannel {
-  readonly cluster: DatabaseSessions;
+  readonly cluster: Cluster;
   /** Rejects if the import could not be kept alive. */
   readonly failure: Promise<never>;
   readonly #id: string;
@@ -149,7 +66,7 @@ export class ImportChannel {
   readonly #closed = new AbortController();
   #sequence = 0;
 
-  private constructor(cluster: DatabaseSessions, undoId: string | undefined) {
+  private constructor(cluster: Cluster, undoId: string | undefined) {
     this.#id = undoId ?? randomUUID();
     this.#opening = undoId === undefined ? "BEGIN" : "UNDO";
     this.cluster = cluster;
@@ -159,10 +76,7 @@ export class ImportChannel {
   }
 
   /** The caller must close the result. @throws CliError */
-  static async open(
-    cluster: DatabaseSessions,
-    { undoId }: { readonly undoId?: string } = {},
-  ): Promise<ImportChannel> {
+  static async open(cluster: Cluster, undoId?: string): Promise<ImportChannel> {
     const channel = new ImportChannel(cluster, undoId);
     try {
       await channel.#renew();
@@ -175,21 +89,30 @@ export class ImportChannel {
 
   /** Applies the writes in their order. Calls may overlap if their writes are independent. @throws CliError */
   async apply<W extends Write>(writes: readonly W[], hooks: WriteHooks<W>): Promise<void> {
-    const { router } = this.cluster;
+    const { cluster } = this;
+    const { topology } = cluster;
     for (const request of requestsOf(writes)) {
       let left: readonly W[] = request;
       for (let redirects = 0; left.length > 0; redirects++) {
         if (redirects > REDIRECTS_MAX) {
           throw new CliError("refused", "no shard serves a key; see `ferrite shard list`");
         }
-        if (redirects > 0) await router?.awaitMove(this.cluster.first);
-        const byShard = Map.groupBy(left, ({ key }) => router?.ownerOf(key) ?? 0);
-        const applied = Array.from(byShard, async ([id, own]) =>
-          this.#applyAt((await router?.sessionOf(id)) ?? this.cluster.first, own, hooks),
+        if (redirects > 0) await pause(REDIRECT_DELAY_MS).then(() => topology.refresh());
+        const byShard = Map.groupBy(left, ({ key }) =>
+          ownerOf(topology, topology.kind === "server" ? 0 : slotOf(key)),
+        );
+        const applied = Array.from(byShard, ([primary, own]) =>
+          this.#applyAt(cluster.shard(primary), own, hooks),
         );
         left = (await Promise.all(applied)).flat();
       }
     }
+  }
+
+  /** Runs an idempotent command without keys. Returns its error, or null. @throws CliError "unreachable" */
+  async run(words: Request): Promise<string | null> {
+    const [reply] = await this.cluster.first.ask([words]);
+    return reply instanceof RespError ? reply.text : null;
   }
 
   /** @throws CliError */
@@ -200,20 +123,18 @@ export class ImportChannel {
     });
     return this.apply(writes, {
       refused({ key }, text) {
-        throw refusedKey(key, new RespError(text));
+        throw refusedKey(key, text);
       },
     });
   }
 
-  /** All keys of the cluster, including the expired ones that it keeps for the import. @throws CliError */
+  /** The selected keys of the cluster, including the expired ones that it keeps for the import. @throws CliError */
   async *scan(): AsyncGenerator<readonly DatabaseKey[]> {
-    for (const database of (await this.cluster.sizes()).keys()) {
-      for (const shard of await this.cluster.shards(database)) {
-        for await (const names of scanKeys(shard, ["FERRITE.IMPORT", "SCAN"])) {
-          yield names.map((name) => ({ database, name }));
-        }
-      }
-    }
+    for await (const { database, names } of this.cluster.scan(ALL_SLOTS, [
+      "FERRITE.IMPORT",
+      "SCAN",
+    ]))
+      yield names.map((name) => ({ database, name }));
   }
 
   /**
@@ -236,18 +157,22 @@ export class ImportChannel {
     );
   }
 
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close();
+  }
+
   async #keepAlive(): Promise<never> {
     const { signal } = this.#closed;
     for (;;) {
       await pause(RENEW_INTERVAL_MS, signal);
       if (signal.aborted) return new Promise(() => undefined);
-      await this.cluster.router?.readMap(this.cluster.first);
+      await this.cluster.topology.refresh();
       await this.#renew();
     }
   }
 
   async #renew(): Promise<void> {
-    const shards = (await this.cluster.router?.all(true)) ?? [this.cluster.first];
+    const shards = this.cluster.topology.primaries.map((primary) => this.cluster.shard(primary));
     for (const error of await Promise.all(shards.map((shard) => this.#send(shard, [])))) {
       if (error !== null && !error.startsWith("NOTAPPLIED")) throw refused(new RespError(error));
     }

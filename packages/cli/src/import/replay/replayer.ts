@@ -4,7 +4,7 @@
  */
 import type { RequestFacts } from "@ferrite/node/request-facts";
 import { slotOf } from "@ferrite/node/slots";
-import type { ImportReport } from "../import-report.ts";
+import type { ImportJob } from "../copy-file.ts";
 import { keyId, toBytes, DATABASES, type DatabaseKey } from "../keys.ts";
 import {
   bytesOf,
@@ -12,6 +12,7 @@ import {
   type ImportChannel,
   type Write,
 } from "./import-channel.ts";
+import type { Selection } from "../selection.ts";
 import { KeySet } from "./key-set.ts";
 import type { StreamCommand } from "./stream-reader.ts";
 
@@ -26,6 +27,8 @@ const DURATIONS: ReadonlyMap<string, readonly [unitMs: number, name: string]> = 
   ["pexpire", [1, "PEXPIREAT"]],
   ["hexpire", [1000, "HPEXPIREAT"]],
   ["hpexpire", [1, "HPEXPIREAT"]],
+  ["sexpire", [1000, "SPEXPIREAT"]],
+  ["spexpire", [1, "SPEXPIREAT"]],
 ]);
 /** No option has a longer name. */
 const OPTION_BYTES_MAX = 8;
@@ -34,7 +37,7 @@ const OPTION_BYTES_MAX = 8;
  * Redis before 7 replicates durations, which count from `nowMs`. Commands that treat several keys independently are
  * split, because their keys may belong to different shards. A command that has changed nothing is dropped.
  */
-export function plainWrites({ name, words }: StreamCommand, nowMs: number): readonly Words[] {
+function plainWrites({ name, words, database }: StreamCommand, nowMs: number): readonly Words[] {
   const [first, key, third] = words;
   if (words.length < 3) return [words];
   const duration = DURATIONS.get(name);
@@ -55,6 +58,13 @@ export function plainWrites({ name, words }: StreamCommand, nowMs: number): read
       return [
         [SET, key, ...words.slice(3), PXAT, timeAfter(third, name === "setex" ? 1000 : 1, nowMs)],
       ];
+    case "copy": {
+      // The database may have another number in the cluster.
+      const at = databaseOption(words);
+      return [
+        at > 0 && words.at(at + 1)?.toString() === `${database}` ? words.toSpliced(at, 2) : words,
+      ];
+    }
     case "xadd":
       return isRejectedDuplicate(words) ? [] : [words];
     case "set":
@@ -62,6 +72,7 @@ export function plainWrites({ name, words }: StreamCommand, nowMs: number): read
     case "getex":
     case "hgetex":
     case "hsetex":
+    case "saddex":
     case "increx":
       return [withAbsoluteOption(words, 2, nowMs)];
     case "msetex":
@@ -106,8 +117,8 @@ function isRejectedDuplicate(words: Words): boolean {
   return false;
 }
 
-export function unlinkOf(key: Buffer): Words {
-  return [UNLINK, key];
+function databaseOption(copy: Words): number {
+  return copy.findIndex((word, index) => index > 2 && optionOf(word) === "db");
 }
 
 /** The word in lower case, or its beginning if it is too long to be an option. */
@@ -118,7 +129,7 @@ export function optionOf(word: Buffer): string {
 function withAbsoluteOption(words: Words, from: number, nowMs: number): Words {
   for (let at = from; at + 1 < words.length; at++) {
     const option = optionOf(words[at]);
-    if (option === "fields") break;
+    if (option === "fields" || option === "members") break;
     // The options IFEQ, IFNE, IFDEQ and IFDNE are followed by a value.
     if (option.startsWith("if")) at++;
     if (option !== "ex" && option !== "px") continue;
@@ -154,8 +165,12 @@ export async function loadFactsOf(): Promise<FactsOf> {
   return (await import("@ferrite/node/request-facts")).factsOfRequest;
 }
 
-export function isReplayed(facts: RequestFacts): boolean {
-  return facts.isWrite && !UNREPLAYED_GROUPS.has(facts.group);
+/** Whether one of the `SWEEPING` commands affects a selected database. */
+export function sweepsSelection(command: StreamCommand, selection: Selection): boolean {
+  const { name, words, database } = command;
+  const swept =
+    name === "swapdb" ? words.slice(1).map((word) => Number(word.toString())) : [database];
+  return name === "flushall" || swept.some((each) => selection.databaseOf(each) !== null);
 }
 
 export function isWrite({ name }: StreamCommand): boolean {
@@ -185,9 +200,9 @@ interface KeyedWrite extends Write {
   readonly hasUnnamedKeys: boolean;
 }
 
-export interface ReplayerOptions {
-  readonly channel: ImportChannel;
-  readonly report: ImportReport;
+export interface ReplayerOptions extends ImportJob {
+  /** Without it, the writes are only checked. */
+  readonly channel: ImportChannel | null;
   readonly factsOf: FactsOf;
   /** The cluster's own keys: those that it had before the import and that the source has not written. */
   readonly ownKeys: KeySet;
@@ -216,20 +231,28 @@ export class Replayer {
 
   /** Queues the command for `flush`. Returns false if Ferrite knows no keys of it. @throws CliError */
   add(command: StreamCommand, origin: WriteOrigin): boolean {
+    const { factsOf, selection, report } = this.#options;
+    let isSelected = false;
     for (const words of plainWrites(command, origin.atMs)) {
-      const facts = this.#options.factsOf(words);
+      const facts = factsOf(words);
       if (facts === null || facts.keys.length === 0) return false;
-      const keys = this.#inRange(keysOf(command, words, facts));
-      const problem = this.#problemOf(command, words, facts, keys);
+      const named = keysOf(command, words, facts);
+      const keys = this.#inRange(selection.pick(named));
+      if (!keys.some(({ isWritten }) => isWritten)) continue;
+      isSelected = true;
+      const isPartial =
+        keys.length < named.length || (facts.hasUnnamedKeys && selection.hasPatterns);
+      const problem = this.#problemOf(command, words, facts, isPartial ? null : keys);
       const states = keys.map((key) => origin.stateOf?.(key) ?? "before");
       if (problem === null && states.every((state) => state === "before")) {
-        this.#queue(command.database, words, keys, facts.hasUnnamedKeys, origin.unit);
+        this.#queue(keys[0].database, words, keys, facts.hasUnnamedKeys, origin.unit);
         continue;
       }
       for (const [at, key] of keys.entries()) {
         if (key.isWritten && states[at] !== "after") this.doubt(key, problem ?? command.name);
       }
     }
+    if (isSelected) report.changed++;
     return true;
   }
 
@@ -250,7 +273,7 @@ export class Replayer {
     const drop = (write: KeyedWrite, reason: string): void => {
       for (const key of write.keys) if (key.isWritten) this.doubt(key, reason);
     };
-    await this.#options.channel.apply(writes, {
+    await this.#options.channel?.apply(writes, {
       isWanted: (write) => {
         const { uncertain } = this;
         if (uncertain.size === 0) return true;
@@ -264,21 +287,21 @@ export class Replayer {
     return writes.flatMap(({ keys }) => keys);
   }
 
-  /** Returns why the command cannot be replayed, or null. */
+  /** Returns why the command cannot be replayed, or null. `keys` is null if the cluster lacks some. */
   #problemOf(
     { isRepeatable = false }: StreamCommand,
     words: readonly Buffer[],
     facts: RequestFacts,
-    keys: readonly NamedKey[],
+    keys: readonly NamedKey[] | null,
   ): string | null {
-    const { channel, ownKeys } = this.#options;
-    const slots =
-      channel.cluster.router === null ? [] : keys.map(({ name }) => slotOf(toBytes(name)));
+    const { cluster, ownKeys } = this.#options;
+    const slotted = cluster?.topology.kind === "cluster" ? keys : null;
+    const slots = slotted?.map(({ name }) => slotOf(toBytes(name))) ?? [];
+    const isReplayed = isRepeatable || (facts.isWrite && !UNREPLAYED_GROUPS.has(facts.group));
     let problem: string | null = null;
-    if (!isRepeatable && !isReplayed(facts)) problem = "cannot be replayed";
-    else if (keys.length < facts.keys.length || (keys.length === 1 && isMove(words))) {
-      problem = "uses a database that Ferrite lacks";
-    } else if (slots.some((slot) => slot !== slots[0])) problem = "has keys in several slots";
+    if (!isReplayed) problem = "cannot be replayed";
+    else if (keys === null) problem = "uses a key or database that is not imported";
+    else if (slots.some((slot) => slot !== slots[0])) problem = "has keys in several slots";
     else if (words.length > TRANSACTION_WORDS_MAX || bytesOf(words) > COMMAND_BYTES_MAX) {
       problem = "is too large";
     } else if (keys.some((key) => !key.isWritten && ownKeys.has(key))) {
@@ -298,7 +321,7 @@ export class Replayer {
       if (!this.#options.ownKeys.delete(named)) continue;
       // The source did not have this key, so its write must not build on the cluster's value.
       const key = toBytes(named.name);
-      const own = { database: named.database, words: unlinkOf(key), keys: [named] };
+      const own = { database: named.database, words: [UNLINK, key], keys: [named] };
       this.#writes.push({ ...own, key, unit, hasUnnamedKeys: false });
     }
     this.#writes.push({ database, words, key: toBytes(keys[0].name), unit, keys, hasUnnamedKeys });
@@ -306,9 +329,9 @@ export class Replayer {
 
   /** Reports the written keys of databases that Ferrite lacks, and returns the keys of the others. @throws CliError */
   #inRange(keys: readonly NamedKey[]): readonly NamedKey[] {
-    const { channel, report } = this.#options;
+    const { cluster, report } = this.#options;
     return keys.filter(({ database, name, isWritten }) => {
-      channel.cluster.requireDatabase(database);
+      cluster?.topology.requireDatabase(database);
       if (database >= DATABASES && isWritten) {
         report.leaveOutOnce("changedElsewhere", toBytes(name), String(database));
       }
@@ -319,10 +342,6 @@ export class Replayer {
 
 function nameOf(word: Uint8Array | string): string {
   return Buffer.from(word).toString("latin1").toUpperCase();
-}
-
-function isMove(words: readonly Buffer[]): boolean {
-  return optionOf(words[0]) === "move";
 }
 
 /** MOVE and COPY may write a key in another database. */
@@ -337,8 +356,7 @@ function keysOf(
     isWritten,
   }));
   if (name === "move") return [...keys, { ...keys[0], database: Number(words[2].toString()) }];
-  const at =
-    name === "copy" ? words.findIndex((word, index) => index > 2 && optionOf(word) === "db") : -1;
+  const at = name === "copy" ? databaseOption(words) : -1;
   return at < 0
     ? keys
     : keys.with(1, { ...keys[1], database: Number(words.at(at + 1)?.toString()) });

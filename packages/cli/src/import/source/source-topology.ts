@@ -1,7 +1,7 @@
 /** Finds the primaries of the source: one server, those of a Redis Cluster, or the one that Sentinel names. */
 import type { HostPort } from "@ferrite/node/config";
 import { formatHostPort } from "@ferrite/node/config";
-import { ALL_SLOTS, formatSlots, joinSlots, type SlotRanges } from "@ferrite/node/slots";
+import { ALL_SLOTS, formatSlots, joinSlots } from "@ferrite/node/slots";
 import {
   collect,
   hasPassword,
@@ -11,16 +11,19 @@ import {
 } from "../../connection/connection-options.ts";
 import type { NodeSession, Requester } from "../../connection/node-session.ts";
 import { openSession, type Credentials } from "../../connection/operator-login.ts";
-import {
-  readFields,
-  RespError,
-  type BulkEncoding,
-  type RespValue,
-} from "../../connection/resp-value.ts";
+import { readFields, RespError, type BulkEncoding } from "../../connection/resp-value.ts";
 import { CliError, unreachable, badArgument } from "../../errors.ts";
-import { printable } from "../../terminal/table.ts";
+import { inTurns } from "../../stop-signal.ts";
 import type { World } from "../../world.ts";
-import { BYTES } from "../import-session.ts";
+import {
+  accepted,
+  BYTES,
+  readInfo,
+  type Address,
+  type Primary,
+  type Sessions,
+  type Topology,
+} from "../sessions.ts";
 import type { Command } from "commander";
 
 /** The options that select the source Redis. They are the cluster's options with the prefix `from-`. */
@@ -32,6 +35,7 @@ export interface SourceFlags {
   readonly fromKey?: string;
   readonly fromSentinel?: readonly string[];
   readonly fromSentinelPasswordFile?: string;
+  readonly fromAddress?: readonly string[];
 }
 
 type ServerFlags = ConnectionFlags & { readonly port: number };
@@ -40,6 +44,10 @@ export interface SourceLocation {
   /** With Sentinels, the host is the name under which they monitor the primary. */
   readonly server: ServerFlags;
   readonly sentinels: readonly ServerFlags[];
+  /** The database in the URL. */
+  readonly database: number | null;
+  /** For announced addresses, those that reach the same servers. Without a port, they stand for all ports of a host. */
+  readonly addresses: readonly (readonly [announced: NodeLocation, reachable: NodeLocation])[];
 }
 
 export const SOURCE_CREDENTIALS: Credentials = {
@@ -59,7 +67,7 @@ export function withSource(command: Command): Command {
   return command
     .option(
       "--from <url>",
-      "a running Redis or any node of a Redis Cluster: redis://[user@]host[:port], or rediss:// for TLS",
+      "a running Redis or any node of a Redis Cluster: redis://[user@]host[:port][/database], or rediss:// for TLS",
     )
     .option(
       "--from-password-file <file>",
@@ -76,6 +84,11 @@ export function withSource(command: Command): Command {
     .option(
       "--from-sentinel-password-file <file>",
       "file with the Sentinels' password (default: FERRITE_FROM_SENTINEL_PASSWORD, or a prompt)",
+    )
+    .option(
+      "--from-address <announced=reachable>",
+      "behind NAT: the host[:port] to use for one that the source announces; can be repeated",
+      collect,
     );
 }
 
@@ -85,7 +98,15 @@ export function sourceLocation(
   flags: SourceFlags & Pick<ConnectionFlags, "timeout">,
 ): SourceLocation {
   const { fromCacert, fromCert, fromKey, timeout } = flags;
-  const server = readLocation("--from", url, SOURCE_CREDENTIALS);
+  const [, base = url, database] = /^(rediss?:\/\/[^/]*)\/(\d{1,9})$/.exec(url) ?? [];
+  const server = readLocation("--from", base, SOURCE_CREDENTIALS);
+  const addresses = (flags.fromAddress ?? []).map((pair) => {
+    const [announced, reachable, ...rest] = pair.split("=");
+    if (!announced || !reachable || rest.length > 0)
+      throw badArgument("--from-address must be announced-host[:port]=reachable-host[:port]");
+    const read = (text: string) => readLocation("--from-address", text, SOURCE_CREDENTIALS);
+    return [read(announced), read(reachable)] as const;
+  });
   const sentinels = (flags.fromSentinel ?? []).map((each) =>
     readLocation("--from-sentinel", each, SENTINEL_CREDENTIALS),
   );
@@ -109,6 +130,8 @@ export function sourceLocation(
   return {
     server: flagsOf(server, REDIS_PORT, flags.fromPasswordFile),
     sentinels: sentinels.map((one) => flagsOf(one, SENTINEL_PORT, flags.fromSentinelPasswordFile)),
+    database: database === undefined ? null : Number(database),
+    addresses,
   };
 }
 
@@ -125,19 +148,15 @@ function readLocation(name: string, url: string, { variables, option }: Credenti
   }
 }
 
-export type Address = HostPort;
+export type Source = Sessions<SourceTopology>;
 
-export interface Primary extends Address {
-  /** A source that is not a cluster has one primary with all slots. */
-  readonly slots: SlotRanges;
-  /** The node ID in a cluster. */
-  readonly id?: string;
-}
+/** Redis has 16 databases by default. */
+const DATABASES_COUNTED_MAX = 1024;
 
 type SlotsNode = readonly [host: string | null, port: number, id: string];
 type SlotsEntry = readonly [first: number, last: number, ...nodes: SlotsNode[]];
 
-export class SourceTopology {
+export class SourceTopology implements Topology {
   kind: "server" | "cluster" | "sentinel" = "server";
   /** In the order of their slots. */
   primaries: readonly Primary[];
@@ -148,7 +167,7 @@ export class SourceTopology {
   /** The cluster nodes or Sentinels that can be asked. The first is the one that replied last. */
   #informants: readonly ConnectionFlags[];
   #session: NodeSession | null = null;
-  #refreshed: Promise<unknown> = Promise.resolve();
+  readonly #inTurn = inTurns();
   #isClosed = false;
 
   private constructor(world: World, location: SourceLocation) {
@@ -184,19 +203,42 @@ export class SourceTopology {
     return this.primaries.map((one) => `${formatHostPort(one)} ${formatSlots(one.slots)}`).join();
   }
 
-  /** Opens a session with a server of the source, which the caller must close. @throws CliError */
+  nameOf(address: Address | undefined): string {
+    const single = address ?? (this.kind === "server" ? this.primaries[0] : null);
+    return single === null ? "the source" : formatHostPort(single);
+  }
+
+  locate({ host, port }: HostPort): HostPort {
+    const own = this.#location.addresses.filter(([announced]) => announced.host === host);
+    const [, reachable] =
+      own.find(([one]) => one.port === port) ?? own.find(([one]) => one.port === null) ?? [];
+    return { host: reachable?.host ?? host, port: reachable?.port ?? port };
+  }
+
+  /** Some services, such as ElastiCache Serverless, list no databases in INFO, so each one is asked for its size. */
+  async countKeys(): Promise<ReadonlyMap<number, number>> {
+    const sizes = new Map<number, number>();
+    for (const primary of this.primaries) {
+      using server = await this.connect(primary);
+      for (let database = 0; database < DATABASES_COUNTED_MAX; database++) {
+        const keys = Number(await server.askOne("DBSIZE"));
+        if (keys > 0) sizes.set(database, (sizes.get(database) ?? 0) + keys);
+        const [selected] = await server.ask([["SELECT", String(database + 1)]]);
+        if (selected instanceof RespError) break;
+      }
+    }
+    return sizes;
+  }
+
   async connect(address: Address, encoding: BulkEncoding = "latin1"): Promise<NodeSession> {
     this.#requireOpen();
     const sessionOptions = { ...BYTES, encoding, credentials: SOURCE_CREDENTIALS };
     return openSession(this.#world, this.#flagsOf(address), sessionOptions);
   }
 
-  /** Reads the primaries again. @throws CliError "unreachable" if no node or Sentinel can name them now */
+  /** @throws CliError "unreachable" if no node or Sentinel can name them now */
   refresh(): Promise<void> {
-    const refreshed = this.#refreshed.then(() => this.#askInformants());
-    // The caller receives the error. The next refresh only waits for its turn.
-    this.#refreshed = refreshed.catch(() => undefined);
-    return refreshed;
+    return this.#inTurn(() => this.#askInformants());
   }
 
   /** Closes the connection to the informant. The next refresh opens a new one. */
@@ -262,7 +304,7 @@ export class SourceTopology {
     }
     const [host, port] = accepted(session, "SENTINEL", address) as readonly string[];
     const fields = readFields(accepted(session, "SENTINEL MASTER", facts));
-    this.primaries = [{ host, port: Number(port), slots: ALL_SLOTS }];
+    this.primaries = [{ ...this.locate({ host, port: Number(port) }), slots: ALL_SLOTS }];
     this.downAfterMs = fields?.number("down-after-milliseconds") ?? Infinity;
   }
 
@@ -279,9 +321,10 @@ export class SourceTopology {
     const nodes = new Map([[`${asked.host} ${asked.port}`, asked]]);
     const entries = accepted(session, "CLUSTER SLOTS", reply) as readonly SlotsEntry[];
     for (const [first, last, ...owners] of entries.toSorted((one, other) => one[0] - other[0])) {
-      for (const [at, [given, port, id]] of owners.entries()) {
+      for (const [at, [given, announcedPort, id]] of owners.entries()) {
         // An empty host means that of the node that was asked.
-        const host = given === null || given === "" ? asked.host : given;
+        const announcedHost = given === null || given === "" ? asked.host : given;
+        const { host, port } = this.locate({ host: announcedHost, port: announcedPort });
         nodes.set(`${host} ${port}`, this.#flagsOf({ host, port }));
         if (at > 0) continue;
         const slots = joinSlots(primaries.get(id)?.slots ?? [], [[first, last]]);
@@ -292,28 +335,4 @@ export class SourceTopology {
     this.primaries = [...primaries.values()];
     this.#informants = [...nodes.values()];
   }
-}
-
-/** The fields of one section of INFO. @throws CliError */
-export async function readInfo(
-  session: Requester,
-  section: string,
-): Promise<ReadonlyMap<string, string>> {
-  const lines = (await session.askText("INFO", section)).matchAll(/^(\w+):(.*)$/gm);
-  return new Map(Array.from(lines, ([, name, value]) => [name, value]));
-}
-
-/** Returns a reply that is not an error. @throws CliError, which is "unreachable" if the error is temporary */
-export function accepted({ where }: Requester, command: string, reply: RespValue): RespValue {
-  if (!(reply instanceof RespError)) return reply;
-  const code = /^(?:LOADING|BUSY|CLUSTERDOWN|MASTERDOWN)\b/.test(reply.text)
-    ? "unreachable"
-    : "refused";
-  throw new CliError(code, `${where} refuses ${command}: ${printable(reply.text)}`);
-}
-
-/** Repeats a request once on a new connection, in case the server has merely closed the old one. @throws CliError */
-export async function reconnecting<T>(request: () => Promise<T>): Promise<T> {
-  const first = await request().catch(unreachable);
-  return first instanceof CliError ? request() : first;
 }
