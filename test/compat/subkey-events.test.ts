@@ -29,7 +29,7 @@ async function eventsOf(server: Server, flags: string): Promise<string[]> {
   await eventually(() => expect(events).toHaveLength(1));
   await server.ask([...REQUESTS, ["PUBLISH", "end", "end"]]);
   await eventually(() => expect(events.at(-1)).toBe("end end"));
-  return [String(await server.call("CONFIG", "GET", "notify-keyspace-events")), ...events];
+  return [JSON.stringify(await server.call("CONFIG", "GET", "notify-keyspace-events")), ...events];
 }
 
 test.skipIf(missingRedis() !== null).each(["hSTIV", "KEAocSV"])(

@@ -35,3 +35,4 @@ export {
 export type { AclFileError, AclFileUser, ParsedAclFile } from "./acl-file.ts";
 export { lockoutOf } from "./lockout.ts";
 export { explainAccess, type AccessExplanation } from "./explain.ts";
+export { splitFileWords } from "./tokens.ts";

@@ -57,7 +57,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --scan with keyspace ev
     expect(await source.ask([breakEvents, ["SET", "unnoticed", "1"]])).toEqual([1, "OK"]);
     await job.says("the connection for keyspace events broke");
     await eventually(async () => expect(await target.call("GET", "unnoticed")).toBe("1"));
-    const { verify } = EventFollower.prototype;
+    const verify = Reflect.get(EventFollower.prototype, "verify");
     const pausedRuns: boolean[] = [];
     const spy = vi.spyOn(EventFollower.prototype, "verify");
     onTestFinished(() => spy.mockRestore());

@@ -46,7 +46,7 @@ it("SCAN, KEYS and RANDOMKEY return only the user's own keys, also in scripts an
 it("broadcast tracking names only the user's own keys", async () => {
   await addTenant(cluster, "shop", "&__redis__:invalidate");
   const listener = await logIn(cluster, 1, "shop");
-  const id = String((await listener.call("CLIENT", "ID")) as number);
+  const id = JSON.stringify(await listener.call("CLIENT", "ID"));
   await listener.call("SUBSCRIBE", "__redis__:invalidate");
   expect(await shop.call("CLIENT", "TRACKING", "ON", "BCAST", "REDIRECT", id)).toBe("OK");
   const message = listener.next();

@@ -12,10 +12,9 @@ import {
   type ConnectionFlags,
 } from "../connection/connection-options.ts";
 import { unsupportedReply, type NodeSession } from "../connection/node-session.ts";
-import { openSession } from "../connection/operator-login.ts";
+import { BYTES, openSession } from "../connection/operator-login.ts";
 import { mapDecoder, type Decoded } from "../connection/resp-value.ts";
 import { CliError, expected } from "../errors.ts";
-import { BYTES } from "../import/sessions.ts";
 import { pause } from "../stop-signal.ts";
 import type { World } from "../world.ts";
 import type { Base } from "./archive.ts";

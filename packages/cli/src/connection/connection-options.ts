@@ -4,6 +4,7 @@ import type { World } from "../world.ts";
 import type { TlsContext } from "./tls-context.ts";
 import { parseHostPort, type HostPort } from "@ferrite/node/config";
 import { badArgument } from "../errors.ts";
+import { GLOB_BYTES_MAX } from "@ferrite/acl";
 
 /** The TLS options of connections to a node, named as in `redis-cli`. */
 export interface TlsFlags {
@@ -332,4 +333,11 @@ export function durationMs(text: string): number | null {
 /** The parser of an option that can be repeated. */
 export function collect(value: string, earlier: readonly string[] = []): readonly string[] {
   return [...earlier, value];
+}
+
+/** @throws InvalidArgumentError */
+export function readPattern(text: string): Buffer {
+  const pattern = Buffer.from(text);
+  if (pattern.length <= GLOB_BYTES_MAX) return pattern;
+  throw new InvalidArgumentError(`A pattern has at most ${GLOB_BYTES_MAX} bytes.`);
 }

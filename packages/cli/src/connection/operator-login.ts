@@ -148,3 +148,6 @@ function explain(errorText: string, who: string, { doubt }: Secret): string {
   }
   return errorText.replace(/^ERR /, "");
 }
+
+/** latin1 keeps every byte, and a reply may hold a value of the maximum size, 512 MiB. */
+export const BYTES: OpenSessionOptions = { encoding: "latin1", answerBytesMax: 1024 * 1024 * 1024 };

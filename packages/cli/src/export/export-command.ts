@@ -5,10 +5,13 @@ import { Readable } from "node:stream";
 import type { Omission } from "@ferrite/node/backup";
 import { ANY_REDIS, OLDEST_SERVERS, type RdbTarget } from "@ferrite/node/rdb";
 import { Command, InvalidArgumentError } from "commander";
-import { withConnection, type ConnectionFlags } from "../connection/connection-options.ts";
+import {
+  readPattern,
+  withConnection,
+  type ConnectionFlags,
+} from "../connection/connection-options.ts";
 import { backupLocation, withSourceOptions, type SourceFlags } from "../backup/backup-location.ts";
 import { Losses } from "../backup/losses.ts";
-import { readPattern } from "../history/history-options.ts";
 import { readTime } from "../terminal/time-option.ts";
 import { keyText } from "../terminal/key-text.ts";
 import { bytesText } from "../terminal/progress-line.ts";

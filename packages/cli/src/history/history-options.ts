@@ -1,9 +1,10 @@
 /** The options that `ferrite history`, `show` and `undo` share, and the IDs of requests. */
-import { Glob, GLOB_BYTES_MAX } from "@ferrite/acl";
+import { Glob } from "@ferrite/acl";
 import type { HistoryListener } from "@ferrite/node/backup";
 import { InvalidArgumentError, type Command } from "commander";
 import { withSourceOptions, type SourceFlags } from "../backup/backup-location.ts";
 import {
+  readPattern,
   wholeNumber,
   withConnection,
   type ConnectionFlags,
@@ -51,13 +52,6 @@ export function withFilters(command: Command): Command {
     .option("--by <user>", "only the requests of this user")
     .option("--since <time>", "only the requests from this time on", readTime)
     .option("--until <time>", "only the requests up to this time", readTime);
-}
-
-/** @throws InvalidArgumentError */
-export function readPattern(text: string): Buffer {
-  const pattern = Buffer.from(text);
-  if (pattern.length <= GLOB_BYTES_MAX) return pattern;
-  throw new InvalidArgumentError(`A pattern has at most ${GLOB_BYTES_MAX} bytes.`);
 }
 
 /** Selects the keys that `--db` and `--match` allow, and of those only `key` if it is given. */

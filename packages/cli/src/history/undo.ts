@@ -5,7 +5,7 @@ import { openCluster } from "../import/cluster-topology.ts";
 import { isWrittenWhole, type Writable } from "../import/key-request.ts";
 import { buildHidden, wholeRequests } from "../import/key-writer.ts";
 import { keyOfId, toBytes } from "../import/keys.ts";
-import { ImportChannel, type Write } from "../import/replay/import-channel.ts";
+import { ImportChannel, type Write } from "../import/import-channel.ts";
 import { listenForStop, pause } from "../stop-signal.ts";
 import { wordText } from "../terminal/key-text.ts";
 import { printable } from "../terminal/table.ts";

@@ -1,6 +1,7 @@
 /** Imports an append-only file, or the files that the manifest of an `appendonlydir` lists. */
 import { readdir, readFile, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { splitFileWords } from "@ferrite/acl";
 import { CliError, badArgument } from "../errors.ts";
 import { ByteSource } from "../rdb/byte-source.ts";
 import { keyText } from "../terminal/key-text.ts";
@@ -8,9 +9,9 @@ import { printable } from "../terminal/table.ts";
 import type { World } from "../world.ts";
 import { requireNoConflicts, type Cluster } from "./cluster-topology.ts";
 import { copyFile, damaged, findRdbFile, type ImportJob, type RdbFile } from "./copy-file.ts";
-import { firstKeys, toBytes } from "./keys.ts";
+import { firstKeys, PIECE_BYTES, toBytes } from "./keys.ts";
 import { runLibraryCommand } from "./libraries.ts";
-import { ImportChannel, type Target } from "./replay/import-channel.ts";
+import { ImportChannel, type Target } from "./import-channel.ts";
 import { KeySet } from "./replay/key-set.ts";
 import {
   INDEX_COMMAND,
@@ -23,7 +24,6 @@ import {
 import { StreamReader, type StreamCommand } from "./replay/stream-reader.ts";
 import type { Selection } from "./selection.ts";
 
-const PIECE_BYTES = 256 * 1024;
 /** The auxiliary fields at the start of a snapshot fit into this many bytes. */
 const HEAD_BYTES = 512;
 const COMMANDS = /^(?:\*\d|#)/;
@@ -78,9 +78,7 @@ async function partsOf(manifest: string): Promise<readonly string[]> {
   const parts = lines
     .filter((line) => !/^(?:#|\s*$)/.test(line))
     .map((line) => {
-      const words = Array.from(line.matchAll(/"((?:\\.|[^"\\])*)"|\S+/g), ([word, quoted]) =>
-        word.startsWith('"') ? unescaped(quoted) : word,
-      );
+      const words = splitFileWords(line) ?? [];
       const valueOf = (field: string): string =>
         words.find((_, at) => at % 2 === 1 && words[at - 1] === field) ?? "";
       const [name, type] = [toBytes(valueOf("file")).toString(), valueOf("type")];
@@ -90,12 +88,6 @@ async function partsOf(manifest: string): Promise<readonly string[]> {
   const used = ["b", "i"].flatMap((wanted) => parts.filter(({ type }) => type === wanted));
   if (used.length === 0) throw new CliError("damaged", `${manifest} lists no file`);
   return used.map(({ name }) => join(dirname(manifest), name));
-}
-
-function unescaped(text: string): string {
-  return text.replaceAll(/\\(?:x([\da-f]{2})|(.))/g, (_, hex?: string, other?: string) =>
-    hex === undefined ? other! : String.fromCodePoint(Number.parseInt(hex, 16)),
-  );
 }
 
 /** One part of an append-only file lacks the writes of the others. @throws CliError */

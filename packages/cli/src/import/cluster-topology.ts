@@ -3,7 +3,7 @@ import type { HostPort } from "@ferrite/node/config";
 import { ALL_SLOTS } from "@ferrite/node/slots";
 import type { ConnectionFlags } from "../connection/connection-options.ts";
 import type { NodeSession } from "../connection/node-session.ts";
-import { openSession, withSession } from "../connection/operator-login.ts";
+import { BYTES, openSession, withSession } from "../connection/operator-login.ts";
 import { readFields, type BulkEncoding } from "../connection/resp-value.ts";
 import * as discovery from "../connection/shard-discovery.ts";
 import { CliError, unreachable } from "../errors.ts";
@@ -11,7 +11,7 @@ import type { World } from "../world.ts";
 import type { OnConflict } from "./key-request.ts";
 import { DATABASES } from "./keys.ts";
 import { Selection } from "./selection.ts";
-import { BYTES, keyCount, ownerOf, Sessions } from "./sessions.ts";
+import { keyCount, ownerOf, Sessions } from "./sessions.ts";
 import type { Address, Primary, Topology } from "./sessions.ts";
 
 export type Cluster = Sessions<ClusterTopology>;

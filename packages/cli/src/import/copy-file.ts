@@ -7,17 +7,15 @@ import type { World } from "../world.ts";
 import type { Cluster } from "./cluster-topology.ts";
 import { counted, ImportReport } from "./import-report.ts";
 import type { OnConflict } from "./key-request.ts";
-import { VALUE_BYTES_MAX, DATABASES, type DatabaseKey } from "./keys.ts";
+import { PIECE_BYTES, VALUE_BYTES_MAX, DATABASES, type DatabaseKey } from "./keys.ts";
 import { KeyWriter } from "./key-writer.ts";
 import { writeLibraries } from "./libraries.ts";
-import { ImportChannel, type Target } from "./replay/import-channel.ts";
+import { ImportChannel, type Target } from "./import-channel.ts";
 import type { Selection } from "./selection.ts";
 import { createReadStream } from "node:fs";
 import { stat } from "node:fs/promises";
 import { systemProblem } from "@ferrite/node/text-files";
 import { STANDARD_INPUT } from "../connection/password-file.ts";
-
-const PIECE_BYTES = 256 * 1024;
 
 export interface RdbFile {
   /** The name in messages. */

@@ -5,7 +5,7 @@ import type { Cluster } from "./cluster-topology.ts";
 import { ImportReport } from "./import-report.ts";
 import type { Request } from "./key-request.ts";
 import { readLibraries } from "./libraries.ts";
-import type { Target } from "./replay/import-channel.ts";
+import type { Target } from "./import-channel.ts";
 
 /** As in the import channel, no key has expired at this time. */
 const NOW_MS = 1;

@@ -2,6 +2,7 @@
 import { existsSync } from "node:fs";
 import { Command, Option } from "commander";
 import {
+  readPattern,
   wholeNumber,
   withConnection,
   collect,
@@ -11,16 +12,15 @@ import { CliError, badArgument } from "../errors.ts";
 import type { ByteSource } from "../rdb/byte-source.ts";
 import { SIGNAL_ECHO_MS, stopSignal } from "../stop-signal.ts";
 import { SIGNAL_EXIT_CODES, type World, type Finish } from "../world.ts";
-import { readPattern } from "../history/history-options.ts";
 import { copyAppendOnly, findInput, hasCommands } from "./append-only.ts";
 import { openCluster, type Cluster } from "./cluster-topology.ts";
 import { copyFile, withoutReport } from "./copy-file.ts";
 import { ImportReport } from "./import-report.ts";
 import type { OnConflict } from "./key-request.ts";
 import { DATABASES } from "./keys.ts";
-import { compareRedis, copyRedis, type Ending } from "./live/copy-redis.ts";
+import type { Ending } from "./live/copy-redis.ts";
 import type { CutoverReport } from "./live/cutover.ts";
-import { ImportChannel } from "./replay/import-channel.ts";
+import { ImportChannel } from "./import-channel.ts";
 import { Selection, type SelectionFlags } from "./selection.ts";
 import { sourceLocation, withSource, type SourceFlags } from "./source/source-topology.ts";
 
@@ -93,7 +93,7 @@ export function importCommand(world: World, finish: Finish): Command {
     .option(
       "--db <number>",
       "import only this database; can be repeated",
-      (text, earlier: readonly number[] = []) => [...earlier, wholeNumber(2 ** 31, 0)(text)],
+      (text, earlier?: readonly number[]) => [...(earlier ?? []), wholeNumber(2 ** 31, 0)(text)],
     )
     .option(
       "--into-db <number>",
@@ -103,7 +103,7 @@ export function importCommand(world: World, finish: Finish): Command {
     .option(
       "--match <pattern>",
       "import only the keys that match this pattern, as in KEYS; can be repeated",
-      (text, earlier: readonly Buffer[] = []) => [...earlier, readPattern(text)],
+      (text, earlier?: readonly Buffer[]) => [...(earlier ?? []), readPattern(text)],
     )
     .option("--dry-run", "read the file and report what would happen, without writing", false)
     .option("--follow", "with --from: keep replicating writes until Ctrl-C", false)
@@ -150,6 +150,8 @@ export function importCommand(world: World, finish: Finish): Command {
         return finish(
           printReport(world, flags, await importFile(world, path!, flags, selection), null),
         );
+      // Imported late, because it is slow to load.
+      const { compareRedis, copyRedis } = await import("./live/copy-redis.ts");
       const locations = { source, flags, selection, names: flags.names };
       if (flags.compare) {
         const report = await compareRedis(world, locations);

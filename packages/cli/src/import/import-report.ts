@@ -26,14 +26,51 @@ const REASONS = {
 
 export type LeftOutReason = keyof typeof REASONS;
 
-/** The limit on keys that `leaveOutOnce` remembers. Further keys are not counted. */
+/** The limit on keys that are remembered, so that each is counted only once. */
 const DISTINCT_KEYS_MAX = 1_000_000;
 
-interface Group {
-  readonly reason: LeftOutReason;
-  readonly detail: string | null;
+interface Group<K, D> {
+  readonly kind: K;
+  readonly detail: D;
   count: number;
-  readonly names: string[];
+  readonly keys: string[];
+}
+
+/** Counts keys by kind and detail, and keeps the first names of each group. */
+export class KeyGroups<K extends string, D> {
+  readonly #order: readonly string[];
+  readonly #namesMax: number;
+  readonly #groups = new Map<string, Group<K, D>>();
+  readonly #seen = new Set<string>();
+
+  /** The groups are listed in the order of `kinds`. */
+  constructor(kinds: Readonly<Record<K, unknown>>, namesMax: number) {
+    this.#order = Object.keys(kinds);
+    this.#namesMax = namesMax;
+  }
+
+  add(kind: K, detail: D, key: Uint8Array | null, count = 1): void {
+    const empty = { kind, detail, count: 0, keys: [] };
+    const group = this.#groups.getOrInsert(`${kind} ${String(detail)}`, empty);
+    group.count += count;
+    if (key !== null && group.keys.length < this.#namesMax) group.keys.push(keyText(key));
+  }
+
+  addOnce(kind: K, detail: D, key: Uint8Array): void {
+    const id = `${kind} ${String(detail)} ${Buffer.from(key).toString("latin1")}`;
+    if (this.#seen.has(id)) return;
+    if (this.#seen.size < DISTINCT_KEYS_MAX) this.#seen.add(id);
+    this.add(kind, detail, key);
+  }
+
+  get count(): number {
+    return this.#groups.values().reduce((sum, { count }) => sum + count, 0);
+  }
+
+  sorted(): readonly Group<K, D>[] {
+    const rankOf = ({ kind }: Group<K, D>): number => this.#order.indexOf(kind);
+    return [...this.#groups.values()].toSorted((one, other) => rankOf(one) - rankOf(other));
+  }
 }
 
 export class ImportReport {
@@ -54,26 +91,20 @@ export class ImportReport {
   /** What else was left out, such as the truncated end of an append-only file. */
   readonly problems: string[] = [];
   readonly #leftOutLibraries: string[] = [];
-  readonly #namesMax: number;
-  readonly #groups = new Map<string, Group>();
-  readonly #seen = new Set<string>();
+  readonly #groups: KeyGroups<LeftOutReason, string | null>;
 
   /** `namesMax` limits the key names that are kept for each group. */
   constructor(namesMax: number) {
-    this.#namesMax = namesMax;
+    this.#groups = new KeyGroups(REASONS, namesMax);
   }
 
   leaveOut(reason: LeftOutReason, key: Uint8Array, detail: string | null = null): void {
-    const { names } = this.leaveOutUnnamed(reason, 1, detail);
-    if (names.length < this.#namesMax) names.push(keyText(key));
+    this.#groups.add(reason, detail, key);
   }
 
   /** Counts a key only once, however often it is reported. */
   leaveOutOnce(reason: LeftOutReason, key: Uint8Array, detail: string): void {
-    const id = `${reason} ${detail} ${Buffer.from(key).toString("latin1")}`;
-    if (this.#seen.has(id) || this.#seen.size >= DISTINCT_KEYS_MAX) return;
-    this.#seen.add(id);
-    this.leaveOut(reason, key, detail);
+    this.#groups.addOnce(reason, detail, key);
   }
 
   /** A null name means all libraries of the source. */
@@ -84,21 +115,14 @@ export class ImportReport {
 
   /** A later write may have recreated a part of an evicted key. */
   leaveOutEvicted(count: number): void {
-    if (count > 0) this.leaveOutUnnamed("evicted", count, null);
-  }
-
-  leaveOutUnnamed(reason: LeftOutReason, count: number, detail: string | null): Group {
-    const empty = { reason, detail, count: 0, names: [] };
-    const group = this.#groups.getOrInsert(`${reason} ${detail}`, empty);
-    group.count += count;
-    return group;
+    if (count > 0) this.#groups.add("evicted", null, null, count);
   }
 
   /** True if nothing but expired keys and unfinished copies was left out. */
   get isComplete(): boolean {
-    const isKept = this.#sorted().some(
-      ({ reason }) => reason !== "expired" && reason !== "importing",
-    );
+    const isKept = this.#groups
+      .sorted()
+      .some(({ kind }) => kind !== "expired" && kind !== "importing");
     return !isKept && this.#leftOutDefinitions().length === 0;
   }
 
@@ -118,27 +142,35 @@ export class ImportReport {
   }
 
   leftOutLines(): string[] {
-    const definitions = this.#leftOutDefinitions().map((text) => `Left out: ${text}`);
-    return [...this.#sorted().map(groupLine), ...definitions];
+    const groups = this.#groups
+      .sorted()
+      .map(
+        ({ kind, detail, count, keys }) =>
+          `${counted(count)} ${REASONS[kind](detail ?? "")}${nameList(keys, count)}`,
+      );
+    return [...groups, ...this.#leftOutDefinitions()].map((text) => `Left out: ${text}`);
   }
 
+  /** JSON omits the fields that are undefined. */
   toJSON(): object {
-    const { written, unchanged, changed, libraries } = this;
-    const functions = this.#leftOutLibraries.length;
-    const leftOut = this.#sorted().map(({ reason, detail, count, names }) => ({
-      reason,
-      ...(detail === null ? {} : { detail }),
-      count,
-      keys: names,
-    }));
-    const { searchIndexes, leftOutSearchIndexes, searchProblems } = this;
-    const indexes = {
-      ...(searchIndexes === 0 ? {} : { searchIndexes }),
-      ...(leftOutSearchIndexes === 0 ? {} : { leftOutSearchIndexes }),
-      ...(searchProblems.length === 0 ? {} : { searchProblems }),
-      ...(this.problems.length === 0 ? {} : { problems: this.problems }),
+    const { written, unchanged, changed, libraries, searchProblems, problems } = this;
+    const groups = this.#groups.sorted();
+    return {
+      written,
+      unchanged,
+      changed,
+      leftOut: groups.map(({ kind, detail, ...keys }) => ({
+        reason: kind,
+        detail: detail ?? undefined,
+        ...keys,
+      })),
+      libraries,
+      functions: this.#leftOutLibraries.length,
+      searchIndexes: this.searchIndexes || undefined,
+      leftOutSearchIndexes: this.leftOutSearchIndexes || undefined,
+      searchProblems: searchProblems.length === 0 ? undefined : searchProblems,
+      problems: problems.length === 0 ? undefined : problems,
     };
-    return { written, unchanged, changed, leftOut, libraries, functions, ...indexes };
   }
 
   #leftOutDefinitions(): readonly string[] {
@@ -147,17 +179,6 @@ export class ImportReport {
     const indexes = isUnexplained ? [searchIndexesText(count)] : searchProblems;
     return [...this.#leftOutLibraries, ...indexes, ...this.problems];
   }
-
-  #sorted(): readonly Group[] {
-    const order = Object.keys(REASONS);
-    return [...this.#groups.values()].toSorted(
-      (one, other) => order.indexOf(one.reason) - order.indexOf(other.reason),
-    );
-  }
-}
-
-function groupLine({ reason, detail, count, names }: Group): string {
-  return `Left out: ${counted(count)} ${REASONS[reason](detail ?? "")}${nameList(names, count)}`;
 }
 
 /** The end of a line that lists the first of `count` keys. */

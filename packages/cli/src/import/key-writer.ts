@@ -10,16 +10,17 @@ import { convertAutomaticIds } from "./automatic-ids.ts";
 import type { ImportReport } from "./import-report.ts";
 import * as requests from "./key-request.ts";
 import type { OnConflict, Request, Writable } from "./key-request.ts";
-import { bytesOf, type Target, type Write } from "./replay/import-channel.ts";
-import { accepted } from "./sessions.ts";
+import { groupBySize, VALUES_BYTES_MAX } from "./keys.ts";
+import { bytesOf, type Target, type Write } from "./import-channel.ts";
+import { readAll } from "./key-reads.ts";
 
 /** A key with this expiry time is hidden from clients, and is removed when the import is over. */
 const HIDDEN = "2";
 const BATCH_KEYS = 2048;
 const BATCH_BYTES = 1024 * 1024;
 const BATCHES_UNDER_WAY_MAX = 4;
-const PARTS_WORDS = 16_000;
-const PARTS_BYTES = 4 * 1024 * 1024;
+/** Storing an element takes about as long as storing this many bytes. */
+const WORD_COST_BYTES = 256;
 
 /** Returns the keys that were not written because they exist, which happens only with "skip". @throws CliError */
 export async function writeKeys(
@@ -105,23 +106,14 @@ function hiddenKeyBeside(name: Buffer): Buffer {
 
 /** @throws CliError damaged */
 function* partBatches(key: Writable, hidden: Buffer): Generator<readonly Request[]> {
-  let batch: Request[] = [];
-  let [words, bytes] = [0, 0];
   try {
-    for (const request of requests.partRequests({ ...key, name: hidden })) {
-      batch.push(request);
-      words += request.length;
-      bytes += bytesOf(request);
-      if (words < PARTS_WORDS && bytes < PARTS_BYTES) continue;
-      yield batch;
-      [batch, words, bytes] = [[], 0, 0];
-    }
+    const parts = requests.partRequests({ ...key, name: hidden });
+    yield* groupBySize(parts, (words) => Math.max(bytesOf(words), words.length * WORD_COST_BYTES));
   } catch (error) {
     if (!(error instanceof RdbValueError)) throw error;
     const text = `the value of ${keyText(key.name)} is corrupt: ${error.message}`;
     throw new CliError("damaged", text, { cause: error });
   }
-  if (batch.length > 0) yield batch;
 }
 
 /** A node closes the connection at a word above its limit, which would look like an outage. @throws CliError refused */
@@ -161,7 +153,7 @@ export class KeyWriter {
       this.#batch.push(key);
       this.#batchBytes += key.name.length + (key.value ?? key.encoded!).length;
       // Only one large value is held in memory.
-      if (this.#batchBytes >= PARTS_BYTES) await this.finish();
+      if (this.#batchBytes >= VALUES_BYTES_MAX) await this.finish();
       if (this.#batch.length >= BATCH_KEYS || this.#batchBytes >= BATCH_BYTES) this.#send();
       if (this.#underWay.length > BATCHES_UNDER_WAY_MAX) await this.#underWay.shift();
     }
@@ -203,13 +195,13 @@ export class KeyWriter {
     const absent: Writable[] = [];
     for (const [database, own] of Map.groupBy(keys, (key) => key.database)) {
       const ask = (some: readonly Writable[], command: (key: Writable) => string) =>
-        cluster.of(database).ask(some.map((key) => [command(key), key.name]));
+        readAll(
+          cluster.of(database),
+          some.map((key) => [command(key), key.name]),
+        );
       const expiries = await ask(own, () => "PEXPIRETIME");
       const present: Writable[] = [];
-      for (const [at, key] of own.entries()) {
-        const time = accepted(cluster.of(database), "PEXPIRETIME", expiries[at]);
-        (time === -2 ? absent : present).push(key);
-      }
+      for (const [at, key] of own.entries()) (expiries[at] === -2 ? absent : present).push(key);
       const timed = own.filter(
         (key, at) => expiries[at] === Math.min(key.expireAtMs ?? -1, Number.MAX_SAFE_INTEGER),
       );

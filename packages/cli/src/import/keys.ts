@@ -1,5 +1,4 @@
 /** The keys of an import: their limits, their IDs and their listing. Key names are latin1 strings, which keep every byte. */
-import type { Requester } from "../connection/node-session.ts";
 
 /** The maximum size of a value, in the keyspace and for `proto-max-bulk-len`. */
 export const VALUE_BYTES_MAX: number = 512 * 1024 * 1024;
@@ -10,32 +9,18 @@ export const DATABASES = 16;
 /** The number of keys that are listed, copied or compared in one step. */
 export const KEYS_AT_ONCE = 2000;
 
+/** How much of a file or stream is read at a time. */
+export const PIECE_BYTES: number = 256 * 1024;
+
+/** The limit on values that are held in memory at a time, except for a single larger value. */
+export const VALUES_BYTES_MAX: number = 4 * 1024 * 1024;
+
 /** The RDB version and checksum at the end of a DUMP payload. */
 export const FOOTER_BYTES = 10;
 
 export interface DatabaseKey {
   readonly database: number;
   readonly name: string;
-}
-
-/** A key may appear in more than one batch. @throws CliError */
-export async function* scanKeys(
-  server: Requester,
-  command: readonly string[] = ["SCAN"],
-): AsyncGenerator<readonly string[]> {
-  for (let cursor = "0"; ;) {
-    const { repeats } = server;
-    const reply = await server.askOne(...command, cursor, "COUNT", String(KEYS_AT_ONCE));
-    if (server.repeats !== repeats && cursor !== "0") {
-      // The new connection may lead to another process, in which the cursor means something else.
-      cursor = "0";
-      continue;
-    }
-    const [next, keys] = reply as readonly [string, readonly string[]];
-    yield [...new Set(keys)];
-    if (next === "0") return;
-    cursor = next;
-  }
 }
 
 /** A string that identifies the key in a set or a map. */
@@ -61,6 +46,25 @@ export function takeKeys(ids: Map<string, unknown>, countMax: number): readonly 
 export function keyOfId(id: string): DatabaseKey {
   const space = id.indexOf(" ");
   return { database: Number(id.slice(0, space)), name: id.slice(space + 1) };
+}
+
+/** Splits the items into groups of at most `VALUES_BYTES_MAX`. A larger item is a group of its own. */
+export function* groupBySize<T>(
+  items: Iterable<T>,
+  bytesOf: (item: T) => number,
+): Generator<readonly T[]> {
+  let group: T[] = [];
+  let bytes = 0;
+  for (const item of items) {
+    const own = bytesOf(item);
+    if (group.length > 0 && bytes + own > VALUES_BYTES_MAX) {
+      yield group;
+      [group, bytes] = [[], 0];
+    }
+    group.push(item);
+    bytes += own;
+  }
+  if (group.length > 0) yield group;
 }
 
 export function toBytes(text: string): Buffer {

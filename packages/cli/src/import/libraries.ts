@@ -3,7 +3,7 @@ import type { Requester } from "../connection/node-session.ts";
 import { RespError, itemsOf, type RespValue } from "../connection/resp-value.ts";
 import type { ImportReport } from "./import-report.ts";
 import type { OnConflict, Request } from "./key-request.ts";
-import type { Target } from "./replay/import-channel.ts";
+import type { Target } from "./import-channel.ts";
 
 const ENDS_ALL =
   "the source deleted all of its libraries; the imported ones are kept, because a flush would " +

@@ -2,13 +2,12 @@
 import { formatHostPort, type HostPort } from "@ferrite/node/config";
 import { ALL_SLOTS, commonSlots, hasSlot, slotOf, type SlotRanges } from "@ferrite/node/slots";
 import { Requester, type NodeSession } from "../connection/node-session.ts";
-import type { OpenSessionOptions } from "../connection/operator-login.ts";
 import { RespError, type BulkEncoding, type RespValue } from "../connection/resp-value.ts";
 import { CliError, unreachable } from "../errors.ts";
 import { pause } from "../stop-signal.ts";
 import { printable } from "../terminal/table.ts";
 import { keyOfRequest, type Request } from "./key-request.ts";
-import { scanKeys, toBytes, VALUE_BYTES_MAX } from "./keys.ts";
+import { KEYS_AT_ONCE, toBytes } from "./keys.ts";
 import type { Selection } from "./selection.ts";
 
 /** A longer outage needs an operator. */
@@ -20,12 +19,6 @@ const REDIRECT = /^(MOVED|ASK) (\d+) (.*):(\d+)$/;
 export const REDIRECT_DELAY_MS = 50;
 /** More redirects count as an outage. */
 const REDIRECTS_MAX = 100;
-
-/** latin1 keeps every byte, and a reply may hold a value of the maximum size. */
-export const BYTES: OpenSessionOptions = {
-  encoding: "latin1",
-  answerBytesMax: 2 * VALUE_BYTES_MAX,
-};
 
 export interface Address extends HostPort {
   /** The ID of a node in a Redis Cluster, or of a shard of Ferrite. */
@@ -272,15 +265,22 @@ export class Sessions<T extends Topology> {
     return sizes;
   }
 
-  /** The selected keys of the primaries that have any of `slots`. See `scanKeys`. @throws CliError */
+  /** The selected keys of the primaries that have any of `slots`. A key may appear more than once. @throws CliError */
   async *scan(
     slots?: SlotRanges,
-    command?: readonly string[],
+    command: readonly string[] = ["SCAN"],
   ): AsyncGenerator<{ readonly database: number; readonly names: readonly string[] }> {
     for (const database of (await this.sizes()).keys()) {
       for (const shard of this.shards(database, slots)) {
-        for await (const names of scanKeys(shard, command)) {
-          yield { database, names: names.filter((name) => this.selection.matches(toBytes(name))) };
+        for (let cursor: string | null = "0"; cursor !== null;) {
+          const { repeats } = shard;
+          const reply = await shard.askOne(...command, cursor, "COUNT", String(KEYS_AT_ONCE));
+          const [next, keys] = reply as readonly [string, readonly string[]];
+          // A new connection may lead to another process, in which the cursor means something else.
+          if (shard.repeats !== repeats && cursor !== "0") cursor = "0";
+          else cursor = next === "0" ? null : next;
+          const names = [...new Set(keys)].filter((name) => this.selection.matches(toBytes(name)));
+          yield { database, names };
         }
       }
     }

@@ -17,12 +17,12 @@ import { withConnection, type ConnectionFlags } from "../connection/connection-o
 import type { NodeSession } from "../connection/node-session.ts";
 import { openSession } from "../connection/operator-login.ts";
 import { badArgument, CliError, expected } from "../errors.ts";
-import { withSourceOptions } from "../import/live/copy-redis.ts";
 import { accepted } from "../import/sessions.ts";
 import {
   sourceLocation,
   SourceTopology,
   withSource,
+  withSourceOptions,
   type SourceFlags,
 } from "../import/source/source-topology.ts";
 import { printable } from "../terminal/table.ts";

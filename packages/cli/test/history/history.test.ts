@@ -4,7 +4,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, expect, it, onTestFinished,
 import { Spool } from "@ferrite/node/backup";
 import { CliError } from "../../src/errors.ts";
 import { ROW_KEYS_MAX } from "../../src/history/list-requests.ts";
-import { ImportChannel } from "../../src/import/replay/import-channel.ts";
+import { ImportChannel } from "../../src/import/import-channel.ts";
 import { readTime } from "../../src/terminal/time-option.ts";
 import { askNode } from "../backup/ask-node.ts";
 import { OneNode } from "../user/one-node.ts";

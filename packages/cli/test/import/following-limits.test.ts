@@ -10,21 +10,21 @@ import {
   type SourceLinksOptions,
 } from "../../src/import/live/source-links.ts";
 import { OUTAGE_TIMEOUT_MS } from "../../src/import/sessions.ts";
-import { Spool, SPOOL_MEMORY_BYTES_MAX } from "../../src/import/live/change-feed.ts";
+import { ByteQueue, QUEUE_MEMORY_BYTES_MAX } from "../../src/import/live/change-feed.ts";
 import { ReplicaLink, SNAPSHOT_SILENCE_MS } from "../../src/import/live/replica-link.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
-it("the spool that buffers the source's replication stream returns all bytes in order, even if it holds more than its memory limit", async () => {
-  const spool = new Spool();
-  onTestFinished(() => spool.close());
-  const pieces = Array.from({ length: 25 }, () => randomBytes(SPOOL_MEMORY_BYTES_MAX / 8));
+it("the queue that buffers the source's replication stream returns all bytes in order, even if it holds more than its memory limit", () => {
+  const queue = new ByteQueue();
+  onTestFinished(() => queue.dropFile());
+  const pieces = Array.from({ length: 25 }, () => randomBytes(QUEUE_MEMORY_BYTES_MAX / 8));
   const read: Buffer[] = [];
   for (const [at, piece] of pieces.entries()) {
-    await spool.write(piece);
-    if (at % 12 === 0) read.push(await spool.read());
+    queue.write(piece);
+    if (at % 12 === 0) read.push(queue.read());
   }
-  while (read.at(-1)!.length > 0) read.push(await spool.read());
+  while (read.at(-1)!.length > 0) read.push(queue.read());
   expect(Buffer.concat(read).equals(Buffer.concat(pieces))).toBe(true);
   expect(read.length).toBeGreaterThan(pieces.length + 1);
 });

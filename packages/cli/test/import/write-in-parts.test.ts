@@ -6,7 +6,7 @@ import { ListpackOutput } from "../../../node/src/engine/rdb/packed-rows.ts";
 import { KeyspaceClient } from "../../../node/test/engine/commands/keyspace-client.ts";
 import type { Writable } from "../../src/import/key-request.ts";
 import { buildHidden } from "../../src/import/key-writer.ts";
-import type { Target } from "../../src/import/replay/import-channel.ts";
+import type { Target } from "../../src/import/import-channel.ts";
 import type { ValueKind } from "../../src/rdb/object-types.ts";
 
 const NAMES = Array.from({ length: 40_000 }, (_, at) => `name:${at}`);

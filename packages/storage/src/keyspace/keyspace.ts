@@ -35,7 +35,7 @@ import { defaultCollectionLimits, type CollectionLimits } from "./values/collect
 import { CollectionEntries, type PagedValue } from "./values/collection-entries.ts";
 import { Collections, pagedValueOf } from "./values/stored-types.ts";
 import type { Hashes } from "./values/hash/hashes.ts";
-import type { BlessedKeys } from "./blessed-keys.ts";
+import type { BlessedKeys } from "./values/blessed-keys.ts";
 import type { Deadlines } from "./values/expiry/deadlines.ts";
 import type { Lists } from "./values/list/lists.ts";
 import type { Sets } from "./values/set/sets.ts";

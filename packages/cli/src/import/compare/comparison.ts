@@ -1,10 +1,10 @@
 /** Compares the source with the cluster, one batch of keys at a time. */
 import type { Cluster } from "../cluster-topology.ts";
-import { toBytes, keyId, type DatabaseKey } from "../keys.ts";
+import { readAll } from "../key-reads.ts";
+import { toBytes, type DatabaseKey } from "../keys.ts";
 import type { Source } from "../source/source-topology.ts";
 import {
   compareKeys,
-  readAll,
   readFacts,
   factsDifference,
   KINDS,
@@ -15,46 +15,30 @@ import {
 import { isDeepStrictEqual } from "node:util";
 import type { Requester } from "../../connection/node-session.ts";
 import { RespError, type RespValue, type Word } from "../../connection/resp-value.ts";
-import { keyText } from "../../terminal/key-text.ts";
-import { counted, nameList } from "../import-report.ts";
+import { counted, KeyGroups, nameList } from "../import-report.ts";
 
 export interface Difference extends DatabaseKey {
   readonly kind: DifferenceKind;
-}
-
-/** SCAN may return a key twice. Beyond this many differences, such a key is counted twice. */
-const DISTINCT_KEYS_MAX = 100_000;
-
-interface Group {
-  readonly kind: DifferenceKind;
-  readonly database: number;
-  count: number;
-  readonly keys: string[];
 }
 
 /** Counts and names the keys that differ, and formats them as text or JSON. */
 export class ComparisonReport {
   /** The number of keys that SCAN has returned at the source. */
   compared = 0;
-  different = 0;
-  readonly #namesMax: number;
-  readonly #groups = new Map<string, Group>();
-  readonly #seen = new Set<string>();
+  readonly #groups: KeyGroups<DifferenceKind, number>;
 
   /** `namesMax` limits the key names that are kept for each kind of difference and database. */
   constructor(namesMax: number) {
-    this.#namesMax = namesMax;
+    this.#groups = new KeyGroups(KINDS, namesMax);
   }
 
-  add(difference: Difference): void {
-    const { kind, database, name } = difference;
-    if (this.#seen.has(keyId(difference))) return;
-    if (this.#seen.size < DISTINCT_KEYS_MAX) this.#seen.add(keyId(difference));
-    const empty = { kind, database, count: 0, keys: [] };
-    const group = this.#groups.getOrInsert(`${kind} ${database}`, empty);
-    this.different++;
-    group.count++;
-    if (group.keys.length < this.#namesMax) group.keys.push(keyText(toBytes(name)));
+  get different(): number {
+    return this.#groups.count;
+  }
+
+  /** SCAN may return a key twice. */
+  add({ kind, database, name }: Difference): void {
+    this.#groups.addOnce(kind, database, toBytes(name));
   }
 
   lines(): string[] {
@@ -62,7 +46,7 @@ export class ComparisonReport {
     const result = different === 1 ? "1 difference" : `${different || "no"} differences`;
     return [
       `${counted(compared)} compared, ${result}`,
-      ...this.#sorted().map(({ kind, database, count, keys }) => {
+      ...this.#groups.sorted().map(({ kind, detail: database, count, keys }) => {
         const where = database === 0 ? "" : ` in database ${database}`;
         return `${KINDS[kind]}: ${counted(count)}${where}${nameList(keys, count)}`;
       }),
@@ -70,15 +54,10 @@ export class ComparisonReport {
   }
 
   toJSON(): unknown {
-    return { compared: this.compared, different: this.different, differences: this.#sorted() };
-  }
-
-  #sorted(): readonly Group[] {
-    const order = Object.keys(KINDS);
-    return [...this.#groups.values()].toSorted(
-      (one, other) =>
-        order.indexOf(one.kind) - order.indexOf(other.kind) || one.database - other.database,
-    );
+    const differences = this.#groups
+      .sorted()
+      .map(({ kind, detail, ...keys }) => ({ kind, database: detail, ...keys }));
+    return { compared: this.compared, different: this.different, differences };
   }
 }
 

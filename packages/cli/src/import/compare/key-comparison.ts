@@ -1,8 +1,8 @@
 /** Compares the type, expiry time and value of given keys on both sides, independently of their encoding. */
 import type { Requester } from "../../connection/node-session.ts";
-import { RespError, type RespValue, type Word } from "../../connection/resp-value.ts";
-import { toBytes, FOOTER_BYTES } from "../keys.ts";
-import { accepted } from "../sessions.ts";
+import { type RespValue, type Word } from "../../connection/resp-value.ts";
+import { readAll, readSizes } from "../key-reads.ts";
+import { groupBySize, toBytes, FOOTER_BYTES } from "../keys.ts";
 import {
   hasPages,
   hasSamePages,
@@ -32,17 +32,13 @@ export const CLOCK_TOLERANCE_MS = 2000;
 const VECTOR_TOLERANCE = 1e-4;
 const JSON_TYPE = "ReJSON-RL";
 
-export function wholeValueCommand(type: string): string {
+function wholeValueCommand(type: string): string {
   if (type === JSON_TYPE) return "JSON.GET";
   return type === "string" ? "GET" : "DUMP";
 }
 
 /** The replies are those to `wholeValueCommand`, as latin1. Returns null if the values are equal. */
-export function compareWhole(
-  type: string,
-  theirs: RespValue,
-  ours: RespValue,
-): DifferenceKind | null {
+function compareWhole(type: string, theirs: RespValue, ours: RespValue): DifferenceKind | null {
   if (theirs === ours) return null;
   if (type === "string" && withoutEstimate(theirs) === withoutEstimate(ours)) return null;
   if (type === "string" || theirs === null || ours === null) return "value";
@@ -106,20 +102,10 @@ function vectorsOf(encoded: Buffer): ReadonlyMap<string, Float32Array> {
   );
 }
 
-/** The limit on values that are requested from one side at a time. */
-const VALUES_BYTES_MAX = 4 * PAGE_BYTES;
-/** The number of elements from which the servers estimate the size of a collection. */
-const SIZE_SAMPLES = "1000";
-
 export interface Facts {
   readonly type: string;
   /** Infinity if the key does not expire. */
   readonly expireAtMs: number;
-}
-
-interface SizedFacts extends Facts {
-  /** Null if the server does not report it. */
-  sizeBytes: number | null;
 }
 
 type Value = LargeValue & { readonly name: string };
@@ -167,15 +153,6 @@ export async function compareKeys(
   return differences;
 }
 
-/** Sends a pipeline. @throws CliError if the side refuses a request, which must not be mistaken for a difference */
-export async function readAll(
-  side: Requester,
-  requests: readonly (readonly Word[])[],
-): Promise<readonly RespValue[]> {
-  const replies = await side.ask(requests);
-  return replies.map((reply, at) => accepted(side, requests[at][0] as string, reply));
-}
-
 export async function readFacts(
   side: Requester,
   keys: readonly Buffer[],
@@ -197,26 +174,14 @@ export async function readFacts(
   });
 }
 
-async function readSizedFacts(
-  side: Requester,
-  keys: readonly Buffer[],
-  hasExpireTime: boolean,
-): Promise<readonly SizedFacts[]> {
-  const facts = (await readFacts(side, keys, hasExpireTime)).map(
-    ({ type, expireAtMs }): SizedFacts => ({ type, expireAtMs, sizeBytes: null }),
+async function readSizedFacts(side: Requester, keys: readonly Buffer[], hasExpireTime: boolean) {
+  const facts = await readFacts(side, keys, hasExpireTime);
+  const sizes = await readSizes(
+    side,
+    keys,
+    facts.map(({ type }) => type),
   );
-  const present = [...keys.keys()].filter((at) => facts[at].type !== "none");
-  const sizes = await side.ask(
-    present.map((at) =>
-      facts[at].type === "string"
-        ? ["STRLEN", keys[at]]
-        : ["MEMORY", "USAGE", keys[at], "SAMPLES", SIZE_SAMPLES],
-    ),
-  );
-  for (const [index, size] of sizes.entries()) {
-    if (typeof size === "number") facts[present[index]].sizeBytes = size;
-  }
-  return facts;
+  return facts.map((each, at) => ({ ...each, sizeBytes: sizes[at] }));
 }
 
 export function factsDifference(
@@ -238,43 +203,20 @@ async function compareValues(
   values: readonly Value[],
   differences: Map<string, DifferenceKind>,
 ): Promise<void> {
-  let group: Value[] = [];
-  let groupBytes = 0;
-  const compareGroup = async (): Promise<void> => {
+  const sizeOf = ({ sizeBytes }: Value): number => sizeBytes ?? Infinity;
+  const isPaged = (value: Value): boolean => sizeOf(value) > PAGE_BYTES && hasPages(value.type);
+  for (const value of values.filter(isPaged)) {
+    if (!(await hasSamePages(sides, value))) differences.set(value.name, "value");
+  }
+  const whole = values.filter((value) => !isPaged(value));
+  for (const group of groupBySize(whole, sizeOf)) {
     const requests = group.map(({ type, key }) => [wholeValueCommand(type), key]);
     const [theirs, ours] = await Promise.all(
-      [sides.source, sides.cluster].map((side) => readWhole(side, requests)),
+      [sides.source, sides.cluster].map((side) => readAll(side, requests)),
     );
     for (const [at, { name, type }] of group.entries()) {
       const kind = compareWhole(type, theirs[at], ours[at]);
       if (kind !== null) differences.set(name, kind);
     }
-    group = [];
-    groupBytes = 0;
-  };
-  for (const value of values) {
-    const sizeBytes = value.sizeBytes ?? Infinity;
-    if (sizeBytes > PAGE_BYTES && hasPages(value.type)) {
-      if (!(await hasSamePages(sides, value))) differences.set(value.name, "value");
-      continue;
-    }
-    if (groupBytes + sizeBytes > VALUES_BYTES_MAX) await compareGroup();
-    group.push(value);
-    groupBytes += sizeBytes;
   }
-  await compareGroup();
-}
-
-/** Other errors concern a single key, which has changed its type or cannot be dumped. */
-async function readWhole(
-  side: Requester,
-  requests: readonly (readonly Word[])[],
-): Promise<readonly RespValue[]> {
-  const replies = await side.ask(requests);
-  for (const [at, reply] of replies.entries()) {
-    if (reply instanceof RespError && /^NOPERM|unknown command/i.test(reply.text)) {
-      accepted(side, requests[at][0] as string, reply);
-    }
-  }
-  return replies;
 }

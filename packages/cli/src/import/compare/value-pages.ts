@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Requester } from "../../connection/node-session.ts";
 import { readFields, RespError, type RespValue, type Word } from "../../connection/resp-value.ts";
 import { toBytes } from "../keys.ts";
-import { accepted } from "../sessions.ts";
+import { readAll } from "../key-reads.ts";
 
 export const PAGE_BYTES: number = 1024 * 1024;
 const PAGE_ELEMENTS_MAX = 1000;
@@ -115,7 +115,8 @@ class PagedValue {
     const request = [command, this.#key, keyword, String(names.length), ...names];
     const [[theirs], ours] = await Promise.all([source.ask([request]), read(cluster, request)]);
     const isOld = theirs instanceof RespError && /unknown command/i.test(theirs.text);
-    return isDeepStrictEqual(isOld ? names.map(() => -1) : checked(source, request, theirs), ours);
+    const times = theirs instanceof RespError && !isOld ? await read(source, request) : theirs;
+    return isDeepStrictEqual(isOld ? names.map(() => -1) : times, ours);
   }
 
   /** Compares what `contentsOf` does for a small stream: everything except times and counters of past entries. */
@@ -160,15 +161,9 @@ class PagedValue {
 }
 
 async function read(side: Requester, request: readonly Word[]): Promise<RespValue> {
-  const [reply] = await side.ask([request]);
-  return checked(side, request, reply);
-}
-
-function checked(side: Requester, [command]: readonly Word[], reply: RespValue): RespValue {
-  if (reply instanceof RespError && /^(?:WRONGTYPE|NOGROUP|ERR no such key)/.test(reply.text)) {
-    throw new ValueChanged();
-  }
-  return accepted(side, command as string, reply);
+  const [reply] = await readAll(side, [request]);
+  if (reply instanceof RespError) throw new ValueChanged();
+  return reply;
 }
 
 /** Versions of Redis print the same score with different digits. */

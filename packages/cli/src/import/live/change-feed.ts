@@ -1,103 +1,74 @@
 /**
  * One snapshot and the replication stream that follows it. The stream may arrive over several links, also from the
- * successor of its first primary.
+ * successor of its first primary. Both are buffered in temporary files, because the source must not wait.
  */
+import { tmpdir } from "node:os";
+import { setImmediate } from "node:timers/promises";
+import { Spool } from "@ferrite/node/backup";
 import type { SlotRanges } from "@ferrite/node/slots";
 import { CliError } from "../../errors.ts";
 import { RdbError } from "../../rdb/byte-source.ts";
+import type { RdbFile } from "../copy-file.ts";
+import { PIECE_BYTES } from "../keys.ts";
 import { StreamReader, type Unit } from "../replay/stream-reader.ts";
-import { inTurns } from "../../stop-signal.ts";
 import type { Primary } from "../sessions.ts";
 import type { ReplicaLink } from "./replica-link.ts";
-import { randomBytes } from "node:crypto";
-import { open, unlink, type FileHandle } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import type { RdbFile } from "../copy-file.ts";
 
-/*
- * Buffers what the source sends, because it may be larger than memory and the source must not wait. Each file is
- * unlinked at once, so it is private and disappears however the process ends.
- */
+/** A queue moves its bytes to a file when it holds more than this. */
+export const QUEUE_MEMORY_BYTES_MAX: number = 8 * 1024 * 1024;
 
-const PIECE_BYTES = 256 * 1024;
-/** A spool moves its bytes to a file when it holds more than this. */
-export const SPOOL_MEMORY_BYTES_MAX: number = 8 * 1024 * 1024;
+export type SnapshotFile = RdbFile & Disposable;
 
-export interface SnapshotFile extends RdbFile {
-  close(): Promise<void>;
-}
-
-/** `onBytes` receives the size of each piece. The caller must close the result. @throws CliError */
+/** `onBytes` receives the size of each piece. The caller must dispose of the result. @throws CliError, BackupError */
 export async function receiveSnapshot(
   link: ReplicaLink,
   name: string,
   onBytes: (count: number) => void,
 ): Promise<SnapshotFile> {
-  const handle = await openTemporary();
-  let sizeBytes = 0;
-  try {
-    await link.receiveSnapshot(async (piece) => {
-      await writeAt(handle, piece, sizeBytes);
-      sizeBytes += piece.length;
-      onBytes(piece.length);
-    });
-  } catch (error) {
-    await handle.close();
-    throw error;
+  using untilReceived = new DisposableStack();
+  const spool = untilReceived.use(new Spool(tmpdir()));
+  for await (const piece of link.snapshotPieces()) {
+    spool.append(piece);
+    onBytes(piece.length);
   }
-  async function* read(): AsyncGenerator<Buffer> {
-    for (let at = 0; at < sizeBytes; at += PIECE_BYTES) yield await readAt(handle, at, sizeBytes);
+  const { sizeBytes } = spool;
+  async function* open(): AsyncGenerator<Buffer> {
+    for (let at = 0; at < sizeBytes; at += PIECE_BYTES) {
+      // The links must be served while a large snapshot is checked.
+      await setImmediate();
+      yield spool.readAt(at, PIECE_BYTES);
+    }
   }
-  return { name, sizeBytes, isKept: true, open: read, close: () => handle.close() };
+  return Object.assign(untilReceived.move(), { name, sizeBytes, isKept: true, open });
 }
 
-/** A queue of bytes. The older ones are in a file, and the newer ones in memory. */
-export class Spool {
+/** The older bytes are in a file, and the newer ones in memory. */
+export class ByteQueue {
   #pieces: Buffer[] = [];
   #piecesBytes = 0;
-  #handle: FileHandle | null = null;
+  #file = new Spool(tmpdir());
   #readAt = 0;
-  #writeAt = 0;
-  readonly #inTurn = inTurns();
-  #isClosed = false;
 
-  /** @throws CliError if the disk is full */
-  write(piece: Buffer): Promise<void> {
-    return this.#inTurn(async () => {
-      if (this.#isClosed) return;
-      this.#pieces.push(piece);
-      this.#piecesBytes += piece.length;
-      if (this.#piecesBytes <= SPOOL_MEMORY_BYTES_MAX) return;
-      const bytes = this.#takePieces(Infinity);
-      await writeAt((this.#handle ??= await openTemporary()), bytes, this.#writeAt);
-      this.#writeAt += bytes.length;
-    });
+  /** @throws BackupError if the disk is full */
+  write(piece: Buffer): void {
+    this.#pieces.push(piece);
+    this.#piecesBytes += piece.length;
+    if (this.#piecesBytes > QUEUE_MEMORY_BYTES_MAX) this.#file.append(this.#takePieces(Infinity));
   }
 
-  /** The next bytes, or none if the spool is empty. */
-  read(): Promise<Buffer> {
-    return this.#inTurn(async () => {
-      if (this.#handle === null) return this.#takePieces(PIECE_BYTES);
-      const bytes = await readAt(this.#handle, this.#readAt, this.#writeAt);
-      this.#readAt += bytes.length;
-      if (this.#readAt === this.#writeAt) await this.#closeFile();
-      return bytes;
-    });
+  /** The next bytes, or none if the queue is empty. */
+  read(): Buffer {
+    if (this.#file.sizeBytes === 0) return this.#takePieces(PIECE_BYTES);
+    const bytes = this.#file.readAt(this.#readAt, PIECE_BYTES);
+    this.#readAt += bytes.length;
+    if (this.#readAt === this.#file.sizeBytes) this.dropFile();
+    return bytes;
   }
 
-  close(): Promise<void> {
-    this.#isClosed = true;
-    return this.#inTurn(() => {
-      this.#takePieces(Infinity);
-      return this.#closeFile();
-    });
-  }
-
-  async #closeFile(): Promise<void> {
-    await this.#handle?.close();
-    this.#handle = null;
-    this.#readAt = this.#writeAt = 0;
+  dropFile(): void {
+    this.#file[Symbol.dispose]();
+    this.#file = new Spool(tmpdir());
+    this.#readAt = 0;
   }
 
   #takePieces(bytesWanted: number): Buffer {
@@ -108,35 +79,6 @@ export class Spool {
     this.#piecesBytes -= bytes;
     return Buffer.concat(this.#pieces.splice(0, count));
   }
-}
-
-async function openTemporary(): Promise<FileHandle> {
-  const path = join(tmpdir(), `ferrite-import-${randomBytes(8).toString("hex")}`);
-  const handle = await open(path, "wx+", 0o600).catch(explainFullDisk);
-  await unlink(path);
-  return handle;
-}
-
-async function writeAt(handle: FileHandle, bytes: Buffer, position: number): Promise<void> {
-  for (let at = 0; at < bytes.length;) {
-    const written = handle.write(bytes, at, bytes.length - at, position + at);
-    at += (await written.catch(explainFullDisk)).bytesWritten;
-  }
-}
-
-async function readAt(handle: FileHandle, position: number, end: number): Promise<Buffer> {
-  const bytes = Buffer.allocUnsafe(Math.min(PIECE_BYTES, end - position));
-  const { bytesRead } = await handle.read(bytes, 0, bytes.length, position);
-  if (bytesRead === bytes.length) return bytes;
-  throw new CliError("damaged", `a temporary file in ${tmpdir()} has lost data`);
-}
-
-function explainFullDisk(error: unknown): never {
-  const { code } = error as NodeJS.ErrnoException;
-  if (code !== "ENOSPC" && code !== "EDQUOT") throw error;
-  const fix = "set TMPDIR to a folder with more free space than the source uses memory";
-  const text = `there is not enough space in ${tmpdir()} for the source's data: ${fix}`;
-  throw new CliError("refused", text, { cause: error });
 }
 
 /** The precision with which the arrival time of a write is kept. */
@@ -164,7 +106,7 @@ export class ChangeFeed {
   lastWriteOffset: number;
   /** Like `offset`, but it includes the bytes of an unfinished command. */
   #handledOffset: number;
-  readonly #spool = new Spool();
+  readonly #queue = new ByteQueue();
   readonly #reader: StreamReader;
   /** When the bytes from each offset on arrived, in Unix milliseconds. */
   readonly #arrivals: { readonly offset: number; readonly atMs: number }[] = [];
@@ -208,7 +150,7 @@ export class ChangeFeed {
         }
         this.receivedOffset += piece.length;
         if (this.primary.id !== undefined) link.acknowledgeSlotMove(piece, this.receivedOffset);
-        await this.#spool.write(piece);
+        this.#queue.write(piece);
         onBytes();
       }
     } catch (error) {
@@ -228,18 +170,18 @@ export class ChangeFeed {
     this.#link = null;
   }
 
-  async retire(): Promise<void> {
+  retire(): void {
     this.unlink();
     this.isRetired = true;
-    const { snapshot } = this;
+    this.snapshot?.[Symbol.dispose]();
     this.snapshot = null;
-    await Promise.all([this.#spool.close(), snapshot?.close()]);
+    this.#queue.dropFile();
   }
 
   /** Passes the next units to `handle`. Returns false if nothing has arrived. @throws CliError */
   async consume(handle: (units: readonly Unit[]) => Promise<void>): Promise<boolean> {
-    const piece = await this.#spool.read();
-    if (piece.length === 0) return false;
+    const piece = this.#queue.read();
+    if (piece.length === 0 || this.isRetired) return false;
     await handle(this.#unitsOf(piece));
     this.offset = this.#reader.offset;
     this.#handledOffset += piece.length;

@@ -1,6 +1,7 @@
 /** Connects to a running Redis and to the cluster, and copies or compares their keys. */
 import { existsSync } from "node:fs";
 import { formatHostPort } from "@ferrite/node/config";
+import { withCliErrors } from "../../backup/backup-problem.ts";
 import type { ConnectionFlags } from "../../connection/connection-options.ts";
 import { CliError } from "../../errors.ts";
 import { pause } from "../../stop-signal.ts";
@@ -9,13 +10,17 @@ import { openCluster, requireNoConflicts } from "../cluster-topology.ts";
 import { compareAll, ComparisonReport, type Sides } from "../compare/comparison.ts";
 import { counted, ImportReport } from "../import-report.ts";
 import type { OnConflict } from "../key-request.ts";
-import { ImportChannel } from "../replay/import-channel.ts";
+import { ImportChannel } from "../import-channel.ts";
 import { loadFactsOf, Replayer } from "../replay/replayer.ts";
 import { IndexCopier } from "../search/index-copier.ts";
 import type { Selection } from "../selection.ts";
 import { Sessions } from "../sessions.ts";
 import { requireNoMigration, settingDifferences, whileUnchanged } from "../source/source-checks.ts";
-import { SourceTopology, type SourceLocation } from "../source/source-topology.ts";
+import {
+  SourceTopology,
+  withSourceOptions,
+  type SourceLocation,
+} from "../source/source-topology.ts";
 import { CommandKeys } from "./changed-keys.ts";
 import { Cutover, noCutover, type CutoverReport } from "./cutover.ts";
 import { EventFollower } from "./event-follower.ts";
@@ -134,7 +139,7 @@ async function follow(options: CopyRedisOptions & FollowerOptions): Promise<Hold
   } finally {
     ended.abort();
     follower.stop();
-    await links.close();
+    links.close();
   }
 }
 
@@ -198,24 +203,14 @@ async function withSides<T>(
     // A primary that cannot be reached now is a mistake in the setup, not an outage to wait for.
     for (const primary of topology.primaries) await source.at(primary).askOne("INFO", "server");
     using cluster = await openCluster(world, flags, selection, status.notify);
-    const commandKeys = await CommandKeys.read(source.first);
+    const commandKeys = new CommandKeys(source.first, await source.first.askOne("COMMAND"));
     for (const notice of await settingDifferences(source.first, cluster.first))
       status.notify(notice);
     const sides = { source, cluster, hasExpireTime: commandKeys.has("pexpiretime") };
-    return await work({ sides, commandKeys, status });
+    return await withCliErrors(() => work({ sides, commandKeys, status }));
   } catch (error) {
     // Nothing but the source has been contacted until its topology is known.
     const addresses = topology && [location.server, ...location.sentinels, ...topology.primaries];
     throw withSourceOptions(error, addresses?.map((address) => formatHostPort(address)) ?? null);
   }
-}
-
-/** Rewrites the advice in an error about the source to name the `--from-*` options. Null addresses match any error. */
-export function withSourceOptions(error: unknown, addresses: readonly string[] | null): unknown {
-  if (!(error instanceof CliError)) return error;
-  if (addresses?.some((address) => error.message.startsWith(`${address}: `)) === false)
-    return error;
-  const message = error.message.replaceAll(/--(?=cacert|cert|key)/g, "--from-");
-  // Wrapping hides the original cause, whose advice about a missing node does not apply to the source.
-  return new CliError(error.code, message, { cause: error });
 }

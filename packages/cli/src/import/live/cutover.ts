@@ -206,16 +206,21 @@ export class Cutover {
   ): Promise<void> {
     const { follower, links, slipped, sides } = this.#options;
     const { layout } = sides.source.topology;
-    await Promise.all(primaries.map((one) => this.#client(one, "PAUSE", String(limitMs), "WRITE")));
+    await Promise.all(
+      primaries.map((one) =>
+        runAt(sides.source.at(one), "CLIENT", "PAUSE", String(limitMs), "WRITE"),
+      ),
+    );
     const before = await follower.catchUp();
     follower.onSlipped = slipped.add;
     this.#options.notify("writes are paused at the source, and the last changes are copied");
-    // After a broken connection, the keys that were compared before may have been written unnoticed.
-    while (follower instanceof EventFollower) {
-      ({ generation } = links);
-      this.#report.comparison = new ComparisonReport(this.#options.names);
-      await follower.verify(this.#report.comparison, true);
-      if (links.generation === generation) break;
+    if (follower instanceof EventFollower) {
+      // After a broken connection, the keys that were compared before may have been written unnoticed.
+      do {
+        ({ generation } = links);
+        this.#report.comparison = new ComparisonReport(this.#options.names);
+        await follower.verify(this.#report.comparison, true);
+      } while (links.generation !== generation);
     }
     while (this.#unverified.size > 0) {
       const suspects = await findSuspects(sides, takeKeys(this.#unverified, KEYS_AT_ONCE));
@@ -235,16 +240,14 @@ export class Cutover {
   }
 
   async #resume(primaries: readonly Primary[]): Promise<void> {
-    const outcomes = await Promise.allSettled(primaries.map((one) => this.#client(one, "UNPAUSE")));
+    const outcomes = await Promise.allSettled(
+      primaries.map((one) => runAt(this.#options.sides.source.at(one), "CLIENT", "UNPAUSE")),
+    );
     for (const outcome of outcomes) {
       if (outcome.status === "fulfilled") continue;
       const problem = (outcome.reason as Error).message;
       this.#options.notify(`${problem}; if it is paused, it resumes when the pause runs out`);
     }
-  }
-
-  async #client(primary: Primary, ...words: readonly string[]): Promise<void> {
-    await runAt(this.#options.sides.source.at(primary), "CLIENT", ...words);
   }
 
   /** Ends the wait for `work` on Ctrl-C or a failed link, so that the pause is lifted before the connections close. */

@@ -143,7 +143,7 @@ export class EventFollower {
     await this.#inTurn(() => Promise.resolve());
   }
 
-  async close(): Promise<void> {
+  close(): void {
     this.stop();
     for (const subscription of this.#subscriptions.values()) subscription.close();
   }
@@ -206,9 +206,9 @@ export class EventFollower {
       await copyKeys({ ...this.#options, source: sides.source.of(database), isFirst }, group, {
         // The values may come from a server that has lost its keys, which must not be copied as deletions.
         mayWrite: () => this.#confirm().then(() => true),
-        copied(key, isSupported) {
+        copied(key, isLeftOut) {
           ownKeys.delete(key);
-          if (isSupported) whole.add(keyId(key));
+          if (!isLeftOut) whole.add(keyId(key));
         },
       });
     }

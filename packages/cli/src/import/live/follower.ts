@@ -4,7 +4,6 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { hasSlot, joinSlots, slotOf, type SlotRanges } from "@ferrite/node/slots";
-import { RespError } from "../../connection/resp-value.ts";
 import { CliError, unreachable } from "../../errors.ts";
 import { keyText } from "../../terminal/key-text.ts";
 import { bytesText } from "../../terminal/progress-line.ts";
@@ -14,7 +13,7 @@ import { counted } from "../import-report.ts";
 import { toBytes, DATABASES, KEYS_AT_ONCE, type DatabaseKey } from "../keys.ts";
 import { runLibraryCommand } from "../libraries.ts";
 import { unpackFerriteWrites } from "../replay/ferrite-stream.ts";
-import type { ImportChannel } from "../replay/import-channel.ts";
+import type { ImportChannel } from "../import-channel.ts";
 import { KeySet } from "../replay/key-set.ts";
 import {
   optionOf,
@@ -30,7 +29,7 @@ import type { IndexCopier } from "../search/index-copier.ts";
 import { keyCount } from "../sessions.ts";
 import type { ChangeFeed } from "./change-feed.ts";
 import type { CommandKeys } from "./changed-keys.ts";
-import { isRedirect } from "./key-copier.ts";
+import { isRedirect } from "../key-reads.ts";
 import { ProgressSignal, SourceLinks, type LinkState } from "./source-links.ts";
 import type { StatusLine } from "./status-line.ts";
 import { UncertainKeys } from "./uncertain-keys.ts";
@@ -203,7 +202,7 @@ export class StreamFollower {
       }
       if (loads.length > 0) options.status.show(() => `following: ${this.status}`);
     } finally {
-      await Promise.all(loads.map(({ file }) => file.close()));
+      for (const { file } of loads) file[Symbol.dispose]();
     }
     return loads.length > 0;
   }
@@ -280,9 +279,7 @@ export class StreamFollower {
     const replies = await server.ask(keys.map((key) => ["TYPE", key])).catch(unreachable);
     // A key that has moved after all is copied when its slot has a new owner.
     if (replies instanceof CliError) return new Set();
-    const moved = keys.filter(
-      (_, at) => replies[at] instanceof RespError && isRedirect(replies[at]),
-    );
+    const moved = keys.filter((_, at) => isRedirect(replies[at]));
     return new Set(moved.map((key) => key.toString("latin1")));
   }
 

@@ -1,26 +1,24 @@
 /** Copies the current value of keys from the source to the cluster. */
 import { isKnownValue } from "@ferrite/node/rdb";
 import type { Requester } from "../../connection/node-session.ts";
-import { itemsOf, RespError, type RespValue, type Word } from "../../connection/resp-value.ts";
+import { RespError, type RespValue } from "../../connection/resp-value.ts";
 import type { ValueKind } from "../../rdb/object-types.ts";
-import { keyText } from "../../terminal/key-text.ts";
 import type { Sides } from "../compare/comparison.ts";
 import type { ImportReport } from "../import-report.ts";
 import type { Request, Writable } from "../key-request.ts";
 import { writeKeys } from "../key-writer.ts";
-import { toBytes, DATABASES, FOOTER_BYTES, type DatabaseKey } from "../keys.ts";
-import type { ImportChannel } from "../replay/import-channel.ts";
-import { accepted } from "../sessions.ts";
+import { isRedirect, readAll, readSizes } from "../key-reads.ts";
+import { groupBySize, toBytes, DATABASES, FOOTER_BYTES, type DatabaseKey } from "../keys.ts";
+import type { ImportChannel } from "../import-channel.ts";
 import type { CommandKeys } from "./changed-keys.ts";
 
-/** The limit on values held in memory at a time, except for a single larger value. */
-const VALUES_BYTES_MAX = 4 * 1024 * 1024;
 /** The assumed size of a value whose size the source does not report. */
 const ASSUMED_BYTES: number = 64 * 1024;
 
-interface Facts extends DatabaseKey {
+interface Facts {
+  readonly key: DatabaseKey;
+  readonly name: Buffer;
   readonly type: RespValue;
-  readonly lengthBytes: number;
 }
 
 export interface KeyCopy {
@@ -42,8 +40,8 @@ export interface CopyObserver {
   mayWrite(before?: RespValue, after?: RespValue): Promise<boolean> | boolean;
   /** The key is not at this server. */
   moved?(key: DatabaseKey): void;
-  /** A key with a value that Ferrite does not support is deleted in the cluster. */
-  copied(key: DatabaseKey, isSupported: boolean): void;
+  /** A key with a value that Ferrite does not support is left out, and deleted in the cluster. */
+  copied(key: DatabaseKey, isLeftOut: boolean): void;
 }
 
 /** The keys belong to one database. @throws CliError if either side refused a command */
@@ -60,33 +58,18 @@ export async function copyKeys(
   }
   for (let left = keys; left.length > 0;) {
     const changed: DatabaseKey[] = [];
-    for (const group of groupBySize(await readFacts(copy.source, left))) {
+    const names = left.map(({ name }) => toBytes(name));
+    const types = await readAll(
+      copy.source,
+      names.map((name) => ["TYPE", name]),
+    );
+    const sizes = await readSizes(copy.source, names, types);
+    const facts = left.map((key, at) => ({ key, name: names[at], type: types[at], at }));
+    for (const group of groupBySize(facts, ({ at }) => sizes[at] ?? ASSUMED_BYTES)) {
       changed.push(...(await copyValues(copy, group, observer)));
     }
     left = changed;
   }
-}
-
-async function readFacts(
-  source: Requester,
-  keys: readonly DatabaseKey[],
-): Promise<readonly Facts[]> {
-  const names = keys.map(({ name }) => toBytes(name));
-  const types = await read(
-    source,
-    names.map((name) => ["TYPE", name]),
-  );
-  const lengths = await read(
-    source,
-    names.map((name, at) =>
-      types[at] === "string" ? ["STRLEN", name] : ["MEMORY", "USAGE", name],
-    ),
-  );
-  return keys.map(({ database, name }, at) => {
-    const length = types[at] === "none" ? 0 : lengths[at];
-    const lengthBytes = typeof length === "number" ? length : ASSUMED_BYTES;
-    return { database, name, type: types[at], lengthBytes };
-  });
 }
 
 /** Returns the keys that have changed their type since it was read. */
@@ -99,95 +82,44 @@ async function copyValues(
   // Redis before 7 has only PTTL, which is off by the latency of the reply.
   const commands = [["TYPE"], [sides.hasExpireTime ? "PEXPIRETIME" : "PTTL"], ...blessing];
   const reads = group.flatMap(({ name, type }) =>
-    [[type === "string" ? "GET" : "DUMP"], ...commands].map((words) => [...words, toBytes(name)]),
+    [[type === "string" ? "GET" : "DUMP"], ...commands].map((words) => [...words, name]),
   );
   const bracket = observer.bracket === undefined ? [] : [observer.bracket];
-  const replies = await read(source, [...bracket, ...reads, ...bracket]);
+  const replies = await readAll(source, [...bracket, ...reads, ...bracket]);
   const originMs = sides.hasExpireTime ? 0 : Date.now();
   if (!(await observer.mayWrite(replies[0], replies.at(-1)))) return [];
   const changed: DatabaseKey[] = [];
-  const copies: (Writable & { readonly key: DatabaseKey; readonly isSupported: boolean })[] = [];
+  const copies: (Writable & { readonly key: DatabaseKey; readonly isLeftOut: boolean })[] = [];
   let next = bracket.length;
-  for (const { database, name: text, type } of group) {
-    const [key, name, kind] = [{ database, name: text }, toBytes(text), type as ValueKind];
+  for (const { key, name, type } of group) {
     const own = replies.slice(next, (next += commands.length + 1));
-    const [reply, typeNow, time, marks = null] = own;
-    if (own.some((one) => one instanceof RespError && isRedirect(one))) observer.moved?.(key);
-    else if (typeNow !== type || (kind === "string" && reply instanceof RespError))
+    const [reply, typeNow, time, marks] = own;
+    if (own.some(isRedirect)) observer.moved?.(key);
+    else if (typeNow !== type || (type === "string" && reply instanceof RespError))
       changed.push(key);
     else {
-      const bytes = typeof reply === "string" ? toBytes(reply) : null;
-      const dumped = kind === "string" ? null : (bytes?.subarray(0, -FOOTER_BYTES) ?? null);
-      const value = kind === "string" ? bytes : null;
-      const encoded = dumped !== null && isKnownValue(dumped) ? dumped : null;
-      const isSupported = (value ?? encoded) !== null || reply === null;
-      if (!isSupported) report.leaveOutOnce(isFirst ? "type" : "changed", name, kind);
-      else if (reply !== null) report[isFirst ? "written" : "changed"]++;
+      const contents = contentsIn(type as ValueKind, reply);
+      const hasValue = (contents.value ?? contents.encoded) !== null;
+      const isLeftOut = !hasValue && reply !== null;
+      if (isLeftOut) report.leaveOutOnce(isFirst ? "type" : "changed", name, contents.kind);
+      if (hasValue) report[isFirst ? "written" : "changed"]++;
       const expireAtMs = typeof time === "number" && time >= 0 ? originMs + time : null;
-      const isBlessed =
-        marks === null || (value ?? encoded) === null
-          ? undefined
-          : itemsOf(marks).includes("NO-EVICT");
-      copies.push({
-        key,
-        isSupported,
-        database,
-        name,
-        kind,
-        value,
-        encoded,
-        expireAtMs,
-        isBlessed,
-      });
+      const isBlessed = hasValue && Array.isArray(marks) ? marks.includes("NO-EVICT") : undefined;
+      copies.push({ ...key, ...contents, name, expireAtMs, isBlessed, key, isLeftOut });
     }
   }
   await writeKeys(channel, copies, "replace");
-  for (const { key, isSupported } of copies) observer.copied(key, isSupported);
+  for (const { key, isLeftOut } of copies) observer.copied(key, isLeftOut);
   return changed;
 }
 
-/** @throws CliError if the source refuses a command, which must not be mistaken for a missing key or expiry */
-async function read(
-  source: Requester,
-  requests: readonly Request[],
-): Promise<readonly RespValue[]> {
-  const replies = await source.ask(requests);
-  for (const [at, reply] of replies.entries()) {
-    const [command] = requests[at];
-    if (!(reply instanceof RespError) || isRedirect(reply) || isHarmless(command, reply)) continue;
-    accepted(
-      source,
-      `${command.toString()} of ${keyText(Buffer.from(requests[at].at(-1)!))}`,
-      reply,
-    );
-  }
-  return replies;
-}
-
-export function isRedirect({ text }: RespError): boolean {
-  return /^(?:MOVED|ASK|TRYAGAIN) /.test(text);
-}
-
-/** The length is optional, and a key may have changed its type or have one that the source cannot DUMP. */
-function isHarmless(command: Word, { text }: RespError): boolean {
-  if (command === "STRLEN" || command === "MEMORY") return true;
-  if (command === "BLESS") return /no such key/i.test(text);
-  return command === "DUMP"
-    ? !/^(?:NOPERM|LOADING|BUSY|CLUSTERDOWN|MASTERDOWN)|unknown command/i.test(text)
-    : text.startsWith("WRONGTYPE");
-}
-
-function* groupBySize(keys: readonly Facts[]): Generator<readonly Facts[]> {
-  let group: Facts[] = [];
-  let bytes = 0;
-  for (const key of keys) {
-    if (group.length > 0 && bytes + key.lengthBytes > VALUES_BYTES_MAX) {
-      yield group;
-      group = [];
-      bytes = 0;
-    }
-    group.push(key);
-    bytes += key.lengthBytes;
-  }
-  if (group.length > 0) yield group;
+/** `reply` is that of GET or DUMP. The result has no value if the key is gone, or if Ferrite does not support its type. */
+function contentsIn(
+  kind: ValueKind,
+  reply: RespValue,
+): Pick<Writable, "kind" | "value" | "encoded"> {
+  const bytes = typeof reply === "string" ? toBytes(reply) : null;
+  if (kind === "string" || bytes === null) return { kind, value: bytes, encoded: null };
+  const encoded = bytes.subarray(0, -FOOTER_BYTES);
+  return { kind, value: null, encoded: isKnownValue(encoded) ? encoded : null };
 }

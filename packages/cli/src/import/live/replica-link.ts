@@ -16,12 +16,11 @@ import {
 import { encodeCommands, RespError } from "../../connection/resp-value.ts";
 import { CliError } from "../../errors.ts";
 import { ByteSource } from "../../rdb/byte-source.ts";
+import { PIECE_BYTES } from "../keys.ts";
 import { accepted, infoFields } from "../sessions.ts";
 
 const LINE_BYTES_MAX = 1024;
 const LINE_FEED = 0x0a;
-const PIECE_BYTES = 256 * 1024;
-const MARK_BYTES = 40;
 const WORD_TAIL_BYTES = 8;
 /** Redis disconnects after a minute without one (`repl-timeout`). */
 const ACKNOWLEDGE_INTERVAL_MS = 1000;
@@ -126,14 +125,23 @@ export class ReplicaLink {
     if (this.isContinued) this.#acknowledgeRegularly();
   }
 
-  /** Passes the snapshot to `write`, piece by piece. */
-  async receiveSnapshot(write: (piece: Buffer) => Promise<void>): Promise<void> {
+  async *snapshotPieces(): AsyncGenerator<Buffer> {
     const head = this.#snapshotHead ?? (await this.#line());
-    const mark = /^\$EOF:(.{40})$/.exec(head)?.[1];
+    const mark = /^\$EOF:(.{40})$/.exec(head)?.[1] ?? "";
     const length = /^\$(\d+)$/.exec(head)?.[1];
-    if (mark !== undefined) await this.#receiveUntil(Buffer.from(mark, "latin1"), write);
-    else if (length !== undefined) await this.#receive(Number(length), write);
-    else throw new CliError("refused", `${this.#where}: ${head}`);
+    if (mark === "" && length === undefined)
+      throw new CliError("refused", `${this.#where}: ${head}`);
+    for (let left = Number(length ?? 0); left > 0;) {
+      const piece = await this.#source.takeSome(Math.min(left, PIECE_BYTES));
+      left -= piece.length;
+      yield piece;
+    }
+    // The source sends nothing after the mark until the first ACK, so the mark is at the end of the received bytes.
+    for (let tail: Buffer = Buffer.alloc(0); tail.toString("latin1") !== mark;) {
+      const bytes = Buffer.concat([tail, await this.#source.takeSome(PIECE_BYTES)]);
+      tail = bytes.subarray(-mark.length);
+      yield bytes.subarray(0, -mark.length);
+    }
     this.#acknowledgeRegularly();
   }
 
@@ -189,25 +197,6 @@ export class ReplicaLink {
   close(): void {
     clearInterval(this.#timer);
     this.#socket.destroy();
-  }
-
-  async #receive(length: number, write: (piece: Buffer) => Promise<void>): Promise<void> {
-    for (let left = length; left > 0;) {
-      const piece = await this.#source.takeSome(Math.min(left, PIECE_BYTES));
-      await write(piece);
-      left -= piece.length;
-    }
-  }
-
-  /** The source sends nothing after the mark until the first ACK, so the mark is at the end of the received bytes. */
-  async #receiveUntil(mark: Buffer, write: (piece: Buffer) => Promise<void>): Promise<void> {
-    let tail: Buffer = Buffer.alloc(0);
-    while (!tail.equals(mark)) {
-      const bytes = Buffer.concat([tail, await this.#source.takeSome(PIECE_BYTES)]);
-      const end = Math.max(0, bytes.length - MARK_BYTES);
-      await write(bytes.subarray(0, end));
-      tail = bytes.subarray(end);
-    }
   }
 
   /** Reads a line without its terminator. Empty lines are keep-alives and are skipped. */

@@ -169,12 +169,12 @@ export class SourceLinks {
     return feed.offset < offset ? `the replication link to ${where} broke` : null;
   }
 
-  async close(): Promise<void> {
+  close(): void {
     this.isClosed = true;
     this.#isChecking = false;
     this.#wake.abort();
     for (const each of this.#opening) each.close();
-    await Promise.all(this.feeds.map((feed) => feed.retire()));
+    for (const feed of this.feeds) feed.retire();
   }
 
   markStale(slots: SlotRanges): void {
@@ -226,7 +226,7 @@ export class SourceLinks {
     for (const [address, { feed }] of this.#followed) {
       if (current.has(address)) continue;
       this.#followed.delete(address);
-      await feed.retire();
+      feed.retire();
     }
     return states;
   }
@@ -364,7 +364,7 @@ export class SourceLinks {
       mark,
     });
     this.#follow(feed, link).catch(this.#fail);
-    for (const old of this.isClosed ? [...replaced, feed] : replaced) await old?.retire();
+    for (const old of this.isClosed ? [...replaced, feed] : replaced) old?.retire();
     return feed;
   }
 

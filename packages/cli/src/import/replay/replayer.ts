@@ -11,7 +11,7 @@ import {
   TRANSACTION_WORDS_MAX,
   type ImportChannel,
   type Write,
-} from "./import-channel.ts";
+} from "../import-channel.ts";
 import type { Selection } from "../selection.ts";
 import { KeySet } from "./key-set.ts";
 import type { StreamCommand } from "./stream-reader.ts";

@@ -10,14 +10,13 @@ import {
   type NodeLocation,
 } from "../../connection/connection-options.ts";
 import type { NodeSession, Requester } from "../../connection/node-session.ts";
-import { openSession, type Credentials } from "../../connection/operator-login.ts";
+import { BYTES, openSession, type Credentials } from "../../connection/operator-login.ts";
 import { readFields, RespError, type BulkEncoding } from "../../connection/resp-value.ts";
 import { CliError, unreachable, badArgument } from "../../errors.ts";
 import { inTurns } from "../../stop-signal.ts";
 import type { World } from "../../world.ts";
 import {
   accepted,
-  BYTES,
   readInfo,
   type Address,
   type Primary,
@@ -335,4 +334,14 @@ export class SourceTopology implements Topology {
     this.primaries = [...primaries.values()];
     this.#informants = [...nodes.values()];
   }
+}
+
+/** Rewrites the advice in an error about the source to name the `--from-*` options. Null addresses match any error. */
+export function withSourceOptions(error: unknown, addresses: readonly string[] | null): unknown {
+  if (!(error instanceof CliError)) return error;
+  if (addresses?.some((address) => error.message.startsWith(`${address}: `)) === false)
+    return error;
+  const message = error.message.replaceAll(/--(?=cacert|cert|key)/g, "--from-");
+  // Wrapping hides the original cause, whose advice about a missing node does not apply to the source.
+  return new CliError(error.code, message, { cause: error });
 }

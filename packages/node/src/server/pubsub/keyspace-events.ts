@@ -36,6 +36,7 @@ export class KeyspaceEvents {
     this.#ports = ports;
   }
 
+  // eslint-disable-next-line max-params -- on the hot path: no objects.
   readonly keyEvent: KeyChangeListener["keyEvent"] = (
     buffer,
     start,

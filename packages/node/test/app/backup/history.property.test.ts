@@ -143,7 +143,7 @@ function checkUndo(
       const value = visible.get(id);
       const seen = [0, machine.changes.stamps.count, Number(state.has(database, name))].map(String);
       const write = value
-        ? keyRequest({ ...value, name, kind: "module" }, "replace")!
+        ? keyRequest({ ...value, name, kind: "module" }, "replace")
         : ["UNLINK", name];
       return [["SELECT", String(database)], ["FERRITE.IMPORT", "IF", name, ...seen], write];
     });

@@ -260,10 +260,9 @@ export class LiveEntries {
     const { store, epochs } = this;
     const { entries } = store;
     if (epochs.isWatched) epochs.preserve(store, ref, this.#hashForSnapshot(ref));
-    const { meter } = this;
-    meter?.count(ref, -1);
+    this.meter?.count(ref, -1);
     const narrow = spliceNarrow(entries.arena, ref, at, removed, added);
-    meter?.count(narrow === 0 ? ref : narrow, 1);
+    this.meter?.count(narrow === 0 ? ref : narrow, 1);
     if (narrow === 0) return this.#spliceWide(ref, at, removed, added);
     if (narrow !== ref) this.#follow(ref, narrow);
     return narrow;

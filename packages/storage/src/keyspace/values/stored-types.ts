@@ -2,7 +2,7 @@
  * The storage half of the value type registry: how the keyspace stores each type. The keyspace itself sizes, copies, frees, hashes and
  * saves the bytes of an entry and hashes and saves its pages. The other half is `engine/commands/value-types.ts` in the node package.
  */
-import { BlessedKeys } from "../blessed-keys.ts";
+import { BlessedKeys } from "./blessed-keys.ts";
 import type { Journal } from "../journal.ts";
 import {
   ENCODING_EXPIRING,

@@ -23,7 +23,17 @@ import type { ShardState } from "../../shards/shard-state.ts";
 import type { ChangeFeed } from "../feed/change-feed.ts";
 import type { KeyChanges } from "../key-changes.ts";
 import { ScriptArgv } from "./script-argv.ts";
-import type { ScriptCommandsParts } from "./script-commands.ts";
+
+export interface NestedContextParts {
+  readonly keyspace: KeyspaceApi;
+  readonly scripts: ScriptsView;
+  readonly changes: KeyChanges;
+  readonly computations: Computations;
+  readonly searchIndexes: SearchIndexes;
+  readonly shards: ShardState;
+  readonly subscribers: SubscribersView;
+  readonly settings: { readonly current: AgreedSettings };
+}
 
 /** One instance serves the commands of all scripts, because scripts neither overlap nor nest. */
 export class NestedContext implements ScriptContext {
@@ -44,7 +54,7 @@ export class NestedContext implements ScriptContext {
   audience: AudienceView | null = null;
   skipsTouch = false;
   lookups: LookupCounters = { hits: 0, misses: 0 };
-  readonly #settings: ScriptCommandsParts["settings"];
+  readonly #settings: NestedContextParts["settings"];
   readonly #changes: KeyChanges;
   readonly computations: Computations;
   readonly searchIndexes: SearchIndexes;
@@ -52,7 +62,7 @@ export class NestedContext implements ScriptContext {
   readonly subscribers: SubscribersView;
   #caller: ScriptCaller | null = null;
 
-  constructor(reply: Reply, parts: ScriptCommandsParts) {
+  constructor(reply: Reply, parts: NestedContextParts) {
     const { keyspace, scripts, changes, computations } = parts;
     this.computations = computations;
     this.searchIndexes = parts.searchIndexes;

@@ -4,14 +4,14 @@
  */
 import { randomUUID } from "node:crypto";
 import { ALL_SLOTS, slotOf } from "@ferrite/node/slots";
-import { refused, type Requester } from "../../connection/node-session.ts";
-import { RespError, type Word, type RespValue } from "../../connection/resp-value.ts";
-import { CliError } from "../../errors.ts";
-import { pause, untilStopped } from "../../stop-signal.ts";
-import type { Cluster } from "../cluster-topology.ts";
-import { refusedKey, type Request } from "../key-request.ts";
-import { toBytes, type DatabaseKey } from "../keys.ts";
-import { ownerOf, REDIRECT_DELAY_MS } from "../sessions.ts";
+import { refused, type Requester } from "../connection/node-session.ts";
+import { RespError, type Word, type RespValue } from "../connection/resp-value.ts";
+import { CliError } from "../errors.ts";
+import { pause, untilStopped } from "../stop-signal.ts";
+import type { Cluster } from "./cluster-topology.ts";
+import { refusedKey, type Request } from "./key-request.ts";
+import { toBytes, type DatabaseKey } from "./keys.ts";
+import { ownerOf, REDIRECT_DELAY_MS } from "./sessions.ts";
 
 /** A slot is paused for a moment while it moves. */
 const REDIRECTS_MAX = 1200;

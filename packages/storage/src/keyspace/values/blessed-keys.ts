@@ -2,13 +2,13 @@
  * The keys that BLESS protects from eviction. An entry has no spare bit, so each database lists their names in a tree. Snapshots, the
  * journal and the state hash cover its pages like any others.
  */
-import { DATABASES, PARTITIONS } from "./entries/entry-layout.ts";
-import type { LiveEntries } from "./entries/live-entries.ts";
-import type { EntryRef, KeyMarks } from "./entries/ports.ts";
-import { DatabaseTrees } from "./pages/database-trees.ts";
-import { KeyList, type Pages } from "./pages/pages.ts";
-import { TreeCursor } from "./pages/tree-walk.ts";
-import { HASH_PREFIX_BYTES, HashedKey, scanByHash } from "./values/hashed-tree.ts";
+import { DATABASES, PARTITIONS } from "../entries/entry-layout.ts";
+import type { LiveEntries } from "../entries/live-entries.ts";
+import type { EntryRef, KeyMarks } from "../entries/ports.ts";
+import { DatabaseTrees } from "../pages/database-trees.ts";
+import { KeyList, type Pages } from "../pages/pages.ts";
+import { TreeCursor } from "../pages/tree-walk.ts";
+import { HASH_PREFIX_BYTES, HashedKey, scanByHash } from "./hashed-tree.ts";
 
 export class BlessedKeys implements KeyMarks {
   readonly trees: DatabaseTrees;
