@@ -188,7 +188,7 @@ done`]: {
     // One node is enough. The old server listens on a separate address.
     has: `begin '${NODE_IS_UP}' "ferrite start --data-dir $HOME/.ferrite/node1"
       ln -s "$HOME/.ferrite/node1" /var/lib/ferrite
-      echo '10.0.0.5 old-server new-server' >> /etc/hosts
+      echo '10.0.0.5 old-server new-server managed-service' >> /etc/hosts
       mkdir -p old /var/lib/redis && echo 'user default on nopass ~* &* +@all' > users.acl
       begin 'Ready to accept' 'redis-server --bind 10.0.0.5 --protected-mode no --aclfile users.acl'
       redis-cli -h old-server set greeting hello
@@ -203,6 +203,20 @@ done`]: {
       "ferrite import --from redis://old-server --cutover-when switch-now": {
         before: "redis-cli flushall",
         printsWhenBegun: "until switch-now exists",
+      },
+      "ferrite import --from redis://managed-service --scan": { before: "redis-cli flushall" },
+      "ferrite import --from redis://managed-service --scan --cutover-when switch-now": {
+        before:
+          "redis-cli flushall && redis-cli -h old-server config set notify-keyspace-events AE",
+        printsWhenBegun: "until switch-now exists",
+      },
+      "ferrite import --from redis://old-server/2 --into-db 0 --follow": {
+        before: "redis-cli flushall",
+        printsWhenBegun: "all keys are copied",
+      },
+      "ferrite import dump.rdb --db 0 --db 1 --match 'shop:*' --match 'cart:*'": {
+        before: "redis-cli -h old-server --rdb dump.rdb",
+        after: "ferrite import --from redis://old-server",
       },
       [SENTINEL_LOOP]: {
         notRun: "it needs three Sentinels; test/compat/migration runs these steps",
@@ -219,11 +233,12 @@ done`]: {
       "ssh old-server cat /var/lib/redis/dump.rdb | ferrite import -": {
         before: "cp dump.rdb /var/lib/redis",
       },
-      "redis-cli -h old-server acl save": {
+      "ferrite user import --from redis://old-server --keep-existing": {
         before: `redis-cli -h old-server acl setuser shop on '>shop-password' '~*' +get
           redis-cli acl setuser admin on '>admin-password' '~*' +@all
           redis-cli acl setuser backup on '>backup-password' +ferrite.backup
-          redis-cli set kept yes && redis-cli acl list > users-before`,
+          redis-cli set kept yes && redis-cli acl list > users-before
+          redis-cli -h old-server acl save`,
       },
       "ferrite user import users.acl --keep-existing": {
         after: `redis-cli acl list | grep -v '^user shop ' | diff - users-before &&
