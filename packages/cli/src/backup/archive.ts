@@ -93,7 +93,7 @@ export class Archive {
   readonly cluster: string;
   readonly #secrets: ArchiveSecrets;
   readonly #backupNames: readonly string[];
-  readonly #parts: ReadonlyMap<string, readonly NamedPart[]>;
+  #parts: ReadonlyMap<string, readonly NamedPart[]>;
   #files: Promise<readonly GroupFile[]> | null = null;
 
   constructor(
@@ -113,6 +113,12 @@ export class Archive {
       .filter((name) => sets.has(siblingName(name, 0) ?? name))
       .toSorted();
     this.#parts = Map.groupBy(namedParts(files, cluster), ({ group }) => group);
+  }
+
+  /** Finds the parts that a running archiver has added. @throws CliError */
+  async listNewParts(): Promise<void> {
+    const parts = namedParts(await this.store.list(), this.cluster);
+    this.#parts = Map.groupBy(parts, ({ group }) => group);
   }
 
   /** The groups that have an archived log. */

@@ -277,8 +277,12 @@ export class Replay {
       this.progress.draw(() => `replaying ${timeText(timeMs)}, index ${after}`);
       await group.segments.discardUnused(keyspace);
       let entries = (await archive?.entriesAfter(id, after)) ?? null;
-      if (entries === null && after < group.liveIndex)
+      if (entries === null && after < group.liveIndex) {
         entries = (await live?.entriesAfter(after)) ?? null;
+        // During a long replay, the nodes discard entries that the archiver has stored meanwhile.
+        if (entries === null) await archive?.listNewParts();
+        entries ??= (await archive?.entriesAfter(id, after)) ?? null;
+      }
       if (entries !== null) {
         if (shardId === 0 && timeMs === 0)
           this.foundedMs = entries.map(timeOf).find(Boolean) ?? -Infinity;

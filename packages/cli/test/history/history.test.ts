@@ -1,12 +1,18 @@
-/** `ferrite history`, `show` and `undo` against one real node, which has no archive. */
+/** `ferrite history`, `show` and `undo` against one real node. */
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { afterAll, afterEach, beforeAll, beforeEach, expect, it, onTestFinished, vi } from "vitest";
 import { Spool } from "@ferrite/node/backup";
+import { Archive } from "../../src/backup/archive.ts";
+import { LiveLog } from "../../src/backup/live-log.ts";
 import { CliError } from "../../src/errors.ts";
 import { ROW_KEYS_MAX } from "../../src/history/list-requests.ts";
 import { ImportChannel } from "../../src/import/import-channel.ts";
+import { run } from "../../src/program.ts";
 import { readTime } from "../../src/terminal/time-option.ts";
 import { askNode } from "../backup/ask-node.ts";
+import { FakeWorld } from "../fixtures/fake-world.ts";
 import { OneNode } from "../user/one-node.ts";
 
 let node: OneNode;
@@ -373,6 +379,30 @@ it.each([
     code: 1,
     errors: expect.stringContaining(advice),
   });
+});
+
+it("the history continues in the archive if the nodes discard their log during the replay", async () => {
+  const folder = join(node.directory, "archive/");
+  const world = new FakeWorld();
+  const archiving = run(["backup", folder, "--archive", "1s", "--port", node.port], world);
+  onTestFinished(async () => {
+    world.fakeProcess.emit("SIGINT");
+    await archiving;
+  });
+  await vi.waitFor(() => expect(world.output).toContain("keys"), { timeout: 60_000 });
+  const partCount = () => readdirSync(folder).length;
+  const foundingOf = Reflect.get(Archive.prototype, "foundingOf");
+  vi.spyOn(LiveLog.prototype, "entriesAfter").mockResolvedValue(null);
+  vi.spyOn(Archive.prototype, "foundingOf").mockImplementationOnce(async function (
+    this: Archive,
+    group,
+  ) {
+    await ask("SET late 1");
+    // The archiver stores a part every second.
+    for (let count = -1; count !== partCount(); await pause(2500)) count = partCount();
+    return foundingOf.call(this, group);
+  });
+  expect(await history("late", "--archive", folder)).toMatchObject([{ command: "SET" }]);
 });
 
 it("a time of day means its last occurrence", () => {
