@@ -56,13 +56,13 @@ test("a follower with the default settings gives the recorded replies of Redis 8
 });
 
 test("`announce-redis-version` changes the version in INFO and HELLO, but not the version that scripts see", async () => {
-  expect(await call(plain, "INFO server")).toContain("redis_version:8.8.0\r\n");
+  expect(await call(plain, "INFO server")).toContain("redis_version:8.12.0\r\n");
   expect(await call(announcing, "INFO server")).toContain("redis_version:7.2.0\r\n");
   expect(await call(announcing, "HELLO")).toContain("7.2.0");
   const script =
     "while os.clock() < 0.001 do end return server.call('RPUSH', 'seen', redis.REDIS_VERSION, 0.1, os.clock())";
   for (const node of [plain, announcing]) await cluster.call(node, "EVAL", script, "0");
-  const once = ["8.8.0", "0.1", expect.stringMatching(/^0\.001/)];
+  const once = ["8.12.0", "0.1", expect.stringMatching(/^0\.001/)];
   expect(await call(plain, "LRANGE seen 0 -1")).toEqual([...once, ...once]);
 });
 

@@ -14,7 +14,9 @@ import { changeVectors, writeVectors } from "./vector-life.ts";
 import {
   changeDocuments,
   changeNewerStreams,
+  countBlessedKeys,
   writeDocuments,
+  writeExpiringMembers,
   saveDuringFlush,
   writeNewerStreams,
 } from "./redis-8-life.ts";
@@ -36,6 +38,7 @@ export async function liveUntilSnapshot(client: Redis, http: HttpAccess): Promis
   await writeDatabases(client);
   await writeNewerStreams(client);
   await writeDocuments(client);
+  await writeExpiringMembers(client);
   await writeWithRollback(client);
   await keepAnswers(http);
   await makeUsers(client);
@@ -95,6 +98,7 @@ export async function liveOn(client: Redis, http: HttpAccess): Promise<void> {
   await changeVectors(client);
   await changeDatabases(client);
   await changeNewerStreams(client);
+  await countBlessedKeys(client);
   await changeDocuments(client);
   await changeWithRollback(client);
   await changeAnswers(http);

@@ -66,3 +66,26 @@ export async function saveDuringFlush(client: Redis): Promise<void> {
   await Promise.all([client.flushdb("ASYNC"), client.save()]);
   await client.select(0);
 }
+
+/** The features of Redis 8.12, which release 0.5.0 has added. */
+export async function writeExpiringMembers(client: Redis): Promise<void> {
+  const members = Array.from({ length: 600 }, (_, at) => `member ${at}`);
+  await client.sadd("expiring-members", ...members);
+  await client.call(
+    "SPEXPIREAT",
+    "expiring-members",
+    4_102_444_800_000,
+    "MEMBERS",
+    300,
+    ...members.slice(300),
+  );
+  await client.call("BLESS", "SET", "expiring-members", "NO-EVICT");
+}
+
+/** When the log is replayed, this finds the mark only if the snapshot was read correctly. */
+export async function countBlessedKeys(client: Redis): Promise<void> {
+  await client.eval(
+    "redis.call('SET', 'marks', #redis.call('BLESS', 'GET', 'expiring-members'))",
+    0,
+  );
+}

@@ -36,7 +36,7 @@ export async function readValue(
     case "list":
       return ask("LRANGE", name, "0", "-1");
     case "set":
-      return ((await ask("SMEMBERS", name)) as readonly string[]).toSorted();
+      return readSet(ask, name);
     case "zset":
       return ask("ZRANGE", name, "0", "-1", "WITHSCORES");
     case "hash":
@@ -72,6 +72,21 @@ async function readVectors(ask: Ask, name: Buffer): Promise<readonly StoredValue
       await ask("VGETATTR", name, element),
     ]),
   );
+}
+
+/** A member that expires is followed by its time. */
+async function readSet(ask: Ask, name: Buffer): Promise<readonly StoredValue[]> {
+  const members = ((await ask("SMEMBERS", name)) as readonly string[]).toSorted();
+  if (members.length === 0) return [];
+  const words = members.map((member) => Buffer.from(member, "latin1"));
+  const times = (await ask(
+    "SPEXPIRETIME",
+    name,
+    "MEMBERS",
+    `${words.length}`,
+    ...words,
+  )) as number[];
+  return members.map((member, at) => (times[at] < 0 ? member : [member, times[at]]));
 }
 
 async function readHash(ask: Ask, name: Buffer): Promise<readonly StoredField[]> {

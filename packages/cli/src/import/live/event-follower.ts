@@ -115,7 +115,7 @@ export class EventFollower {
     status.show(() => `copying: ${counted(report.written)}, ${this.status}`);
     if (this.#follows) {
       const flags = (await readSettings(source.first)).get(EVENTS) ?? "AE";
-      if (!/A.*[KE]|[KE].*A/.test(flags)) {
+      if (!flags.includes("A") || !/[KE]/.test(flags)) {
         const fix = `add "AE" to its ${EVENTS}`;
         throw new CliError("refused", `the source does not report every change: ${fix}`);
       }

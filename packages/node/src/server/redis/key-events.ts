@@ -33,6 +33,7 @@ export class KeyEvents implements KeyChangeListener {
       listener.keyChanged?.(buffer, start, end, kind, database);
   };
 
+  // eslint-disable-next-line max-params -- on the hot path: no objects.
   readonly keyEvent: KeyChangeListener["keyEvent"] = (
     buffer,
     start,

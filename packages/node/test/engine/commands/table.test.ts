@@ -144,7 +144,9 @@ describe("In the command table,", () => {
       if (command.kind === "container") return;
       const isWrite = command.kind === "write";
       // Scripting commands are exempt: they go through the Raft log, and so are of kind `write`, even without the `write` flag.
-      if (command.group !== "scripting") expect(command.flags.includes("write")).toBe(isWrite);
+      // So does the start of an import, which the category @write must not allow.
+      if (command.group !== "scripting" && command.name !== "ferrite.import|begin")
+        expect(command.flags.includes("write")).toBe(isWrite);
       // A command of kind `edge` runs on the node that the client is connected to, and must have no keys. The exception is WATCH,
       // which checks whether its keys exist.
       const keySpecs = command.keySpecs.filter(({ flags }) => !flags.includes("not_key"));

@@ -141,7 +141,7 @@ it("the replication stream removes the deadline of a field with HSET, and adds a
   expect(effectsOf("XADD s IDMP shop 17 * f v")).toEqual([
     "MULTI",
     "XADD s 1000-0 f v",
-    expect.stringMatching(/^EVAL .*XIDMPRECORD.* 1 s shop 17 1000-0$/),
+    expect.stringMatching(/^EVAL .* 1 s XIDMPRECORD s shop 17 1000-0$/),
     "EXEC",
   ]);
 });

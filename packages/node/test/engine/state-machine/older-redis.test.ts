@@ -1,10 +1,10 @@
 /**
- * Replaying a log record of an earlier release must store the same data as that release did. From feature level 12 (release 0.4)
- * on, records behave as in Redis 8.8.
+ * Replaying a log record of an earlier release must store the same data as that release did. At feature level 12 (release 0.4),
+ * records behave as in Redis 8.8.
  */
 import { expect, it } from "vitest";
 import { encodeWords } from "../../../../../test/compat/requests.ts";
-import { LEVEL_0_3, LEVEL_0_4 } from "../../../src/engine/feature-level.ts";
+import { LEVEL_0_3, LEVEL_0_4, LEVEL_0_5 } from "../../../src/engine/feature-level.ts";
 import { olderRedisOf } from "../../../src/engine/replay/older-redis.ts";
 import { Evaluator } from "../commands/evaluator.ts";
 
@@ -76,7 +76,8 @@ it.each([
 
 it("follows the Redis version in a record's mark only below the feature level of release 0.4", () => {
   expect(olderRedisOf(LEVEL_0_3, 806)).toMatchObject({ version: "8.6.0", hasLongDoubles: false });
-  expect(olderRedisOf(LEVEL_0_4, 806)).toBeUndefined();
+  expect(olderRedisOf(LEVEL_0_4, 806)).toMatchObject({ version: "8.8.0" });
+  expect(olderRedisOf(LEVEL_0_5, 806)).toBeUndefined();
 });
 
 it("reloads a function library when the feature level rises, as a restarted node does", () => {

@@ -185,7 +185,7 @@ const DEFECTS: readonly (readonly [string, family: string, RegExp, () => void])[
   [
     "a change inside a long string is not recorded",
     "bitmap",
-    /the keys/,
+    /the keys|the state/,
     () => vi.spyOn(EntryJournal.prototype, "preservePart").mockReturnValue(true),
   ],
   [

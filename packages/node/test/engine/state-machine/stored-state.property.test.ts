@@ -77,7 +77,7 @@ const DEFECTS: readonly (readonly [string, family: string, RegExp, (node: ColdMa
     [
       "RENAME leaves the old name in the index of expiring fields",
       "hash",
-      /is listed whose fields/,
+      /is listed whose elements/,
       ({ machine }) => vi.spyOn(machine.keyspace.hashes.paged, "leaveKey").mockReturnValue(),
     ],
     [

@@ -29,8 +29,16 @@ import { sha1 } from "../../../src/platform/os/sha1.ts";
 
 type KeyCommand = ReadCommand | WriteCommand;
 
-/** These commands act on the whole keyspace, so they have no keys to check, as in Redis. */
-const WHOLE_KEYSPACE = new Set(["keys", "scan", "randomkey", "dbsize", "flushdb", "flushall"]);
+/** These commands act on the whole keyspace, so they have no keys to check. test/e2e/tenants shows which keys they reach. */
+const WHOLE_KEYSPACE = new Set([
+  "keys",
+  "scan",
+  "randomkey",
+  "dbsize",
+  "flushdb",
+  "flushall",
+  "ferrite.delete",
+]);
 const KEYS = ["alpha", "beta", "gamma", "delta", "epsilon"];
 const NOW_MS = 1_700_000_000_000;
 

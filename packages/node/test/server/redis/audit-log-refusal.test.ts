@@ -33,7 +33,7 @@ describe("while the audit log cannot be written", () => {
     await client.ask("SCRIPT", "LOAD", FLUSHES);
     await client.ask("FUNCTION", "LOAD", LIBRARY);
     audit.refusalText = BLOCKED;
-    expect(await client.ask(command, script, "0")).toMatch(/^-AUDITFAIL .* who may run [A-Z]+\r/);
+    expect(await client.ask(command, script, "0")).toMatch(/^-AUDITFAIL .* who may run [A-Z ]+\r/);
     expect(await client.ask("GET", "k")).toBe(KEPT);
     audit.refusalText = null;
     expect(await client.ask(command, script, "0")).not.toMatch(/^-/);

@@ -84,7 +84,7 @@ describe("connection and server commands", () => {
 
 describe("HELLO", () => {
   const greeting = (id: number): string =>
-    "$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$5\r\n8.8.0\r\n$5\r\nproto\r\n" +
+    "$6\r\nserver\r\n$5\r\nredis\r\n$7\r\nversion\r\n$6\r\n8.12.0\r\n$5\r\nproto\r\n" +
     `:PROTO\r\n$2\r\nid\r\n:${id}\r\n$4\r\nmode\r\n$10\r\nstandalone\r\n$4\r\nrole\r\n` +
     "$6\r\nmaster\r\n$7\r\nmodules\r\n*0\r\n";
 

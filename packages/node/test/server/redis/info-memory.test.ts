@@ -11,7 +11,7 @@ describe("INFO", () => {
     await client.ask("SET", "a", "1");
     await client.ask("SET", "b", "1", "PX", "5000");
     const info = await infoOf(test);
-    expect(info.get("db0")).toBe("keys=2,expires=1,avg_ttl=5000");
+    expect(info.get("db0")).toBe("keys=2,expires=1,avg_ttl=5000,subexpiry=0");
     expect(Number(info.get("used_memory"))).toBeGreaterThan(0);
     expect(Number(info.get("used_memory_peak"))).toBeGreaterThanOrEqual(
       Number(info.get("used_memory")),

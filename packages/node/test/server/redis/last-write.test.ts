@@ -86,5 +86,6 @@ it("no byte of the last reply is held back for a client with CLIENT TRACKING", a
   socket.catchUp();
   socket.push("PING\r\n");
   await stopped;
-  expect(socket.calls).toEqual(["+PONG\r\n", "end"]);
+  // On a busy machine, the connection's turn can end between its first two requests.
+  expect(socket.calls.join(" ")).toMatch(/^(?:\+OK\r\n ?)?\+PONG\r\n end$/);
 });

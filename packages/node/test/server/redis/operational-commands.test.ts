@@ -107,7 +107,7 @@ describe("informational commands", () => {
   it("LOLWUT draws its picture at the requested size, up to a limit", async () => {
     const client = await (await startTestServer()).connect();
     const picture = await client.ask("LOLWUT");
-    expect(picture).toContain("Redis ver. 8.8.0\n");
+    expect(picture).toContain("Redis ver. 8.12.0\n");
     expect(picture).toMatch(/-S=+N-/);
     const small = await client.ask("LOLWUT", "VERSION", "5", "20", "5", "6");
     expect(small.split("\n")).toHaveLength(10);

@@ -85,7 +85,10 @@ describe("INFO", () => {
       "Commandstats",
       "Errorstats",
       "Latencystats",
-      ...standard.slice(10),
+      ...standard.slice(10, -1),
+      "Userstats",
+      "Quotas",
+      "Keyspace",
     ];
     expect(await titlesOf(test, "all")).toEqual(all);
     expect(await titlesOf(test, "everything")).toEqual(all);
@@ -108,12 +111,12 @@ describe("INFO", () => {
     expect(info.get("tls_peers_last_reload_error")).toBe("node.crt is cut off.");
   });
 
-  it("reports the Redis version that the node is configured to announce, as HELLO does, while scripts still see 8.8.0", async () => {
+  it("reports the Redis version that the node is configured to announce, as HELLO does, while scripts still see 8.12.0", async () => {
     const test = await startTestServer({ config: { announcedRedisVersion: "7.4.0" } });
     expect((await infoOf(test, "server")).get("redis_version")).toBe("7.4.0");
     const client = await test.connect();
     expect(await client.ask("HELLO")).toContain("version\r\n$5\r\n7.4.0\r\n");
-    expect(await client.ask("EVAL", "return redis.REDIS_VERSION", "0")).toBe("$5\r\n8.8.0\r\n");
+    expect(await client.ask("EVAL", "return redis.REDIS_VERSION", "0")).toBe("$6\r\n8.12.0\r\n");
   });
 
   it("shows the process ID, port, versions and run ID", async () => {
@@ -122,7 +125,7 @@ describe("INFO", () => {
     const info = await infoOf(test, "server");
     expect(info.get("process_id")).toBe(String(process.pid));
     expect(info.get("tcp_port")).toBe(String(test.port));
-    expect(info.get("redis_version")).toBe("8.8.0");
+    expect(info.get("redis_version")).toBe("8.12.0");
     expect(info.get("ferrite_version")).toBe(FERRITE_VERSION);
     expect(info.get("run_id")).toMatch(/^[0-9a-f]{40}$/);
     expect(info.get("uptime_in_seconds")).toBe("90061");

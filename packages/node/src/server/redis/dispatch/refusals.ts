@@ -82,7 +82,7 @@ export function auditRefusal(command: RunnableCommand, client: ClientStream): st
   if (refusal === null) return null;
   const dangerous = [...audited].find((each) => isForScripts(each) && guard.mayGive(each, client));
   if (dangerous === undefined) return null;
-  return `${refusal}, and so are scripts of a user who may run ${dangerous.name.toUpperCase()}`;
+  return `${refusal}, and so are scripts of a user who may run ${dangerous.name.toUpperCase().replace("|", " ")}`;
 }
 
 /** A RESP2 subscriber cannot distinguish replies from messages, so it may run only a few commands. */

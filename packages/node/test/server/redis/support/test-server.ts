@@ -340,7 +340,7 @@ export function testConfig(overrides: Partial<NodeConfig> = {}): NodeConfig {
     maxMemorySamples: 5,
     lfuLogFactor: 10,
     lfuDecayMinutes: 1,
-    announcedRedisVersion: "8.8.0",
+    announcedRedisVersion: "8.12.0",
     ...defaultAgreedSettings(),
     readConsistency: "session",
     readBoundMs: 1000,
