@@ -40,6 +40,10 @@ export function explainAclDifference(
   ferrite: Buffer,
 ): string | null {
   const request = words.join(" ").toUpperCase();
+  if (/^(?:KEYS|SCAN|RANDOMKEY)\b/.test(request) && ![redis, ferrite].some(isError)) {
+    const theirs = textsOf(redis);
+    if (textsOf(ferrite).isSubsetOf(theirs)) return "Ferrite lists only the keys of the user";
+  }
   for (const mask of MASKS) {
     if (!mask.request.test(request)) continue;
     const [theirs, ours] = [redis, ferrite].map((reply) =>
@@ -48,6 +52,19 @@ export function explainAclDifference(
     return theirs === ours ? mask.reason : null;
   }
   return explainClusterDifference(words, redis, ferrite);
+}
+
+function isError(reply: Buffer): boolean {
+  return reply.toString("latin1", 0, 1) === "-";
+}
+
+function textsOf(reply: Buffer): ReadonlySet<string> {
+  const texts = new Set<string>();
+  mapTexts(readReply(reply)!.node, (text) => {
+    texts.add(text);
+    return text;
+  });
+  return texts;
 }
 
 /** Masks a rule that Redis echoes if it starts like a password or hash, and Ferrite's redacted form of it. */

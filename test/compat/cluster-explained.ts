@@ -29,10 +29,12 @@ const MASKS: readonly Mask[] = [
     request: /^HELLO\b/,
     hide: (text) =>
       text
+        .replace(/\$\d\r\n8\.\d+\.0/, "V")
         .replace(/(\$2\r\nid\r\n):\d+/, "$1:N")
         .replace(/(\$4\r\nrole\r\n)\$\d+\r\n(master|replica)/, "$1R")
         .replace(/(\$7\r\nmodules\r\n)[^]*/, "$1M"),
-    reason: "connections are numbered by each server, and a follower's role is replica",
+    reason:
+      "the versions differ, connections are numbered by each server, and a follower's role is replica",
   },
   {
     request: /^CLIENT ID$/,

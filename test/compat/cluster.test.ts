@@ -408,6 +408,7 @@ async function setPassword(sessions: readonly Session[], password: string): Prom
 
 function withoutIds(text: string): string {
   return text
+    .replaceAll(/\$\d\r\n8\.\d+\.0/g, "V")
     .replaceAll(/(\$2\r\nid\r\n):\d+/g, "$1:N")
     .replaceAll(/(\$4\r\nrole\r\n)\$\d+\r\n(master|replica)/g, "$1R")
     .replaceAll(/(modules\r\n)\*1\r\n[^]*?args\r\n/g, "$1")

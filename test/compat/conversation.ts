@@ -68,9 +68,10 @@ export class Conversation {
     for (const client of this.#clients.values()) client.destroy();
   }
 
-  /** Masks client IDs, node roles and modules. */
+  /** Masks versions, client IDs, node roles and modules. */
   #plain(words: readonly string[], reply: string): string {
-    if (words[0] === "HELLO") return reply.replace(/id\r\n:\d+[^]*/, "ID ROLE MODULES");
+    if (words[0] === "HELLO")
+      return reply.replace(/\$\d\r\n8\.\d+\.0/, "V").replace(/id\r\n:\d+[^]*/, "ID ROLE MODULES");
     // Redis encodes this null in the protocol of the tracking client, not that of the redirect target.
     const plain = reply.replace(/(invalidate\r\n)_\r\n$/, "$1$-1\r\n");
     const isId = words[1] === "GETREDIR" || /redirect|tracking-redir-broken/.test(reply);

@@ -7,6 +7,7 @@ import { OneNode } from "../../packages/cli/test/user/one-node.ts";
 import { eventually } from "../e2e/harness/eventually.ts";
 import { freePorts } from "../e2e/harness/free-ports.ts";
 import { openSession } from "./key-contents.ts";
+import { startImport } from "./migration/sources.ts";
 import { missingRedisOrValkey, REDIS_SERVER, startRedis, VALKEY_SERVER } from "./redis-server.ts";
 
 const LATER_MS = 4_102_444_800_123;
@@ -208,6 +209,27 @@ describe.skipIf(missingRedisOrValkey() !== null)(
       });
       expect(await importFile(from)).toMatchObject({ written: 1, leftOut: [] });
       expect(await ours.askOne("MGET", "a", "b")).toEqual(["stays", "moving"]);
+    });
+
+    test("a Valkey cluster can change a slot while the importer follows it, and WAIT does not count the importer", async () => {
+      const [port, bus] = await freePorts(2);
+      const options = `--cluster-enabled yes --cluster-port ${bus} --repl-diskless-sync-delay 0`;
+      const valkey = await start(VALKEY_SERVER, port, options.split(" "));
+      await valkey.askOne("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
+      await eventually(() => valkey.askOne("SET", "a", "1"));
+      const job = startImport([
+        "--from",
+        `redis://127.0.0.1:${port}`,
+        "--port",
+        node.port,
+        "--follow",
+      ]);
+      await job.says("all keys are copied");
+      expect(await valkey.askOne("cluster", "setslot", "5", "stable", "timeout", "60000")).toBe(
+        "OK",
+      );
+      expect(await valkey.ask(requests("SET a 2", "WAIT 1 1500"))).toEqual(["OK", 0]);
+      expect([await job.stop(), await ours.askOne("GET", "a")]).toEqual([0, "2"]);
     });
   },
 );

@@ -16,6 +16,9 @@ const ONLY_IN_VALKEY: ReadonlySet<string> = new Set([
   "script|show",
 ]);
 
+/** The versions after the one that the tests run. */
+export const NEWER_VERSION: RegExp = /^8\.1\d\.0$/;
+
 /** The full names of commands, containers and their subcommands. */
 export function sharedCommandNames(): string[] {
   return createCommandTable()
@@ -23,5 +26,6 @@ export function sharedCommandNames(): string[] {
       command.kind === "container" ? [command, ...command.subcommands] : [command],
     )
     .filter(({ group, name }) => !OTHER_GROUPS.has(group) && !ONLY_IN_VALKEY.has(name))
+    .filter(({ since }) => !NEWER_VERSION.test(since))
     .map(({ name }) => name);
 }

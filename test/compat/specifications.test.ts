@@ -6,7 +6,7 @@ import { printReply, readReply } from "../../packages/node/test/engine/commands/
 import type { RedisServer } from "./redis-server.ts";
 import { missingRedis, startRedis } from "./redis-server.ts";
 import { encodeWords } from "./requests.ts";
-import { sharedCommandNames } from "./shared-commands.ts";
+import { NEWER_VERSION, sharedCommandNames } from "./shared-commands.ts";
 import { TableTarget } from "./table-target.ts";
 import type { Session } from "./target.ts";
 
@@ -71,7 +71,16 @@ function comparable(name: string, part: string, raw: Buffer): string {
 function withoutFlags(node: ReplyNode, flags: readonly string[]): ReplyNode {
   if (node.kind !== "aggregate" || node.items === null) return node;
   const kept = node.items.filter((item) => item.kind !== "line" || !flags.includes(item.text));
-  return { ...node, items: kept.map((item) => withoutFlags(item, flags)) };
+  return {
+    ...node,
+    items: kept.filter((item) => !isNewer(item)).map((item) => withoutFlags(item, flags)),
+  };
+}
+
+/** Whether it describes an argument or a change of a later version. */
+function isNewer(node: ReplyNode): boolean {
+  const items = node.kind === "aggregate" ? (node.items ?? []) : [];
+  return items.some((item) => item.kind === "bulk" && NEWER_VERSION.test(item.text ?? ""));
 }
 
 function itemsOf(node: ReplyNode): readonly ReplyNode[] {

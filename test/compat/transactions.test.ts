@@ -116,9 +116,10 @@ describe.skipIf(missing !== null)("Transactions behave as in redis-server:", () 
   });
 });
 
-/** Masks the server-specific fields of HELLO: the connection ID, the role and the modules. */
+/** Masks the server-specific fields of HELLO: the version, the connection ID, the role and the modules. */
 function withoutServerFields(reply: string): string {
   return reply
+    .replace(/\$\d\\r\\n8\.\d+\.0/g, "version")
     .replace(/(\$2\\r\\nid\\r\\n):\d+/g, "$1:n")
     .replace(/\$\d\\r\\n(?:master|replica)/g, "role")
     .replace(/\*1\\r\\n(?:%4|\*8)\\r\\n\$4\\r\\nname\\r\\n\$9\\r\\nvectorset.*?args\\r\\n/g, "");

@@ -2,7 +2,10 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
-import { EventFollower } from "../../../packages/cli/src/import/live/event-follower.ts";
+import {
+  CHANGED_KEYS_MAX,
+  EventFollower,
+} from "../../../packages/cli/src/import/live/event-follower.ts";
 import { eventually } from "../../e2e/harness/eventually.ts";
 import { missingRedis } from "../redis-server.ts";
 import {
@@ -111,6 +114,20 @@ describe.skipIf(missingRedis() !== null)("ferrite import --scan with keyspace ev
       ["SET", "key", "new"],
     ]);
     expect([await job.stop(), await target.call("GET", "key")]).toEqual([0, "new"]);
+  });
+
+  test("compares all keys when more have changed than it remembers", async () => {
+    const { source, target, sides } = await startSides([
+      ...MANAGED,
+      "client-output-buffer-limit pubsub 0 0 0",
+    ]);
+    await source.call("SET", "flushed", "1");
+    const job = startImport([...sides, "--scan", "--follow"]);
+    await job.says("all keys are copied");
+    const script = "for at = 0, ARGV[1] do redis.call('SET', at, 1) end redis.call('FLUSHDB')";
+    await source.call("EVAL", script, "0", String(CHANGED_KEYS_MAX + 10));
+    await eventually(async () => expect(await target.call("DBSIZE")).toBe(0));
+    expect([await job.stop(), job.world.errors.includes("broke")]).toEqual([0, false]);
   });
 
   test("follows every primary of a Redis Cluster", async () => {

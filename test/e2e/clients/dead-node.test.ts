@@ -69,7 +69,7 @@ it("ioredis and node-redis fail over to another node, keep their database, and r
       await expect.poll(() => ioredis.mget("a", "b")).toEqual([value, value]);
       await expect.poll(() => nodeRedis.mGet(["a", "b"])).toEqual([value, value]);
       expect(await ioredis.info("keyspace")).toBe(
-        "# Keyspace\r\ndb3:keys=2,expires=0,avg_ttl=0\r\n",
+        "# Keyspace\r\ndb3:keys=2,expires=0,avg_ttl=0,subexpiry=0\r\n",
       );
     }
   } finally {

@@ -69,7 +69,9 @@ describe("a user that is deleted and recreated", () => {
       const key = `order:${round}`;
       const old = await Promise.all(NODES.map((node) => loggedIn(node, "worker")));
       const replies = old.flatMap((client) =>
-        client.pipeline(Array.from({ length: WRITES_IN_FLIGHT }, () => ["APPEND", key, "o"])),
+        client
+          .pipeline(Array.from({ length: WRITES_IN_FLIGHT }, () => ["APPEND", key, "o"]))
+          .map(settled),
       );
       const administrator = administrators[round % 3];
       const changes = administrator.pipeline([
@@ -78,7 +80,7 @@ describe("a user that is deleted and recreated", () => {
         ["APPEND", key, "|"],
       ]);
       expect((await Promise.all(changes)).slice(0, 2)).toEqual([1, "OK"]);
-      await Promise.all(replies.map(settled));
+      await Promise.all(replies);
       const order = (await administrator.call("GET", key)) as string;
       expect(order).toMatch(/^o*\|$/);
       before += order.length - 1;

@@ -9,6 +9,8 @@ import { rdbPieces, type WrittenKey } from "../../../node/test/engine/rdb/rdb-pi
 const FIXTURE = fileURLToPath(new URL("../rdb/fixtures/redis-7.0.dump", import.meta.url));
 const NEWER = fileURLToPath(new URL("../rdb/fixtures/redis-8.8.dump", import.meta.url));
 const WITH_VECTORS = fileURLToPath(new URL("../rdb/fixtures/redis-8.6.dump", import.meta.url));
+/** It has sets with expiring members, a blessed key and template hashes. */
+const NEWEST = fileURLToPath(new URL("../rdb/fixtures/redis-8.12.dump", import.meta.url));
 const KEYS = 20;
 /** How many of the fixture's keys are in database 3. */
 const KEYS_IN_DATABASE_3 = 1;
@@ -49,6 +51,24 @@ describe("ferrite import", () => {
     await session.askOne("SELECT", "0");
     const newer = await importFile(NEWER, "--names", "1", "--on-conflict", "replace");
     expect(newer.printed.join("\n")).toMatch(/of type array, which Ferrite does not support: "/);
+  });
+
+  it("imports a file of Redis 8.12, and can repeat that", async () => {
+    expect(await importFile(NEWEST)).toMatchObject({ code: 0, printed: ["10 keys written"] });
+    const lines = [
+      "SEXPIRETIME small MEMBERS 2 a c",
+      "SEXPIRETIME large MEMBERS 2 m300 m2",
+      "BLESS GET lock",
+      "HGET user:4 city",
+    ];
+    const expiries = [4_102_444_800, -1];
+    expect(await session.ask(lines.map((line) => line.split(" ")))).toEqual([
+      expiries,
+      expiries,
+      ["NO-EVICT"],
+      "c4",
+    ]);
+    expect((await importFile(NEWEST)).printed).toEqual(["0 keys written, 10 keys already present"]);
   });
 
   it("imports Redis 8 vector sets", async () => {

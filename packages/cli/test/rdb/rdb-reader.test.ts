@@ -142,6 +142,7 @@ describe("An RDB file from an older version or another program", () => {
     ["REDIS0016\u0028\u0001k", 9, 'key "k" in database 0: unknown value type 40'],
     ["VALKEY082\u0018\u0001k", 9, "unknown value type 24; the file has Valkey's RDB version 82"],
     ["\u001f\u008b\b\0\0\0\0\0\0\0", 0, "this is not an RDB file: it is compressed by gzip"],
+    ["VCS\u0001\u0001\0\0\0\0\0", 0, "Valkey has compressed this file"],
     ["FERRITEB\0\0\0\0", 0, "this is not an RDB file: it is a Ferrite backup"],
     ["hello, world", 0, "this is not an RDB file"],
   ])("is refused with a specific error and offset: %j", async (text, offset, message) => {

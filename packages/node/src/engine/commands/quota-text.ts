@@ -1,6 +1,6 @@
 /** The text of the setting `memory-quota`: groups of `scope size [policy]`, where a scope is `prefix*` or `db<number>`. */
 import { escapeBytes } from "@ferrite/acl";
-import { DATABASES } from "@ferrite/storage";
+import { DATABASES } from "@ferrite/storage/collection-limits";
 import { EVICTION_POLICIES, type EvictionPolicy } from "./setting-declarations.ts";
 
 export const QUOTAS_MAX = 1000;

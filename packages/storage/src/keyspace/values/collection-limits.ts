@@ -36,3 +36,6 @@ export type CollectionLimits = typeof DEFAULTS;
 export function defaultCollectionLimits(): CollectionLimits {
   return { ...DEFAULTS };
 }
+
+/** The configuration needs it too, and must not load the keyspace. */
+export { DATABASES } from "../entries/entry-layout.ts";
