@@ -113,7 +113,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --compare", () => {
     await runImport(...sides);
     await source.call("ACL", "SETUSER", "default", "-dump");
     const { code, errors } = await runImport(...sides, "--compare");
-    expect(errors).toContain("refuses DUMP: NOPERM");
+    expect(errors).toMatch(/refuses DUMP of .*: NOPERM/);
     expect(code).toBe(1);
   });
 

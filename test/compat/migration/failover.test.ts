@@ -154,7 +154,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --follow", () => {
     // import needs.
     const sentinel = await Server.start([`sentinel monitor Shop 127.0.0.1 ${tlsPort} 2`]);
     const { target, to } = await startTarget();
-    const rules = "on >secret ~* +@read +@write +info +select".split(" ");
+    const rules = "on >secret ~* +@read +@write +info +select +ferrite.import".split(" ");
     await target.call("ACL", "SETUSER", "mover", ...rules);
     await primary.ask([
       ["SELECT", "1"],

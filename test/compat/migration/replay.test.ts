@@ -326,7 +326,7 @@ test("FERRITE.IMPORT checks the permissions of every command, and rolls back a r
   const { target } = await startTarget();
   const replies = await target.ask(
     split(
-      "ACL SETUSER mover on >secret ~own:* +@write",
+      "ACL SETUSER mover on >secret ~own:* +@write +ferrite.import",
       "AUTH mover secret",
       "FERRITE.IMPORT APPLY id 0 1",
       "FERRITE.IMPORT BEGIN id",

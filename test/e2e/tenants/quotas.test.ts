@@ -6,7 +6,7 @@ import {
   QUOTA_PREFIX_BYTES_MAX,
   QUOTAS_MAX,
 } from "../../../packages/node/src/engine/commands/quota-text.ts";
-import { FERRITE, TestCluster, until, type TestClusterOptions } from "../harness/cluster.ts";
+import { FERRITE, pause, TestCluster, until, type TestClusterOptions } from "../harness/cluster.ts";
 import { eventually } from "../harness/eventually.ts";
 import { runProgram } from "../harness/program.ts";
 import { ShardedCluster } from "../harness/sharded-cluster.ts";
@@ -95,10 +95,17 @@ it("a cache evicts only its own keys, the least recently used first, beside a qu
   const [writer, reader] = [await cluster.client(1), await cluster.client(2)];
   await fill(writer, "queue:", 500);
   await writer.call("SET", "cache:popular", "1");
-  for (let round = 0; round < 20; round++) {
-    expect(new Set(await fill(writer, `cache:${round}:`, 500))).toEqual(new Set([null]));
-    expect(await reader.call("GET", "cache:popular")).toBe("1");
-  }
+  await fill(writer, "cache:old:", 1500);
+  // Ages are coarse, and a follower reports its reads to the leader with a delay.
+  await pause(3000);
+  await reader.call("GET", "cache:popular");
+  await pause(3000);
+  await fill(writer, "cache:new:", 1200);
+  await eventually(async () =>
+    expect(((await reader.call("KEYS", "cache:old:*")) as string[]).length).toBeLessThan(1000),
+  );
+  expect(await reader.call("GET", "cache:popular")).toBe("1");
+  expect(new Set(await fill(writer, "cache:more:", 8000))).toEqual(new Set([null]));
   await eventually(async () =>
     expect(await usedBytes(cluster, 0, "cache:*")).toBeLessThanOrEqual(2 * MEBIBYTE),
   );

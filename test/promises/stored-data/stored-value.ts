@@ -77,7 +77,9 @@ async function readVectors(ask: Ask, name: Buffer): Promise<readonly StoredValue
 /** A member that expires is followed by its time. */
 async function readSet(ask: Ask, name: Buffer): Promise<readonly StoredValue[]> {
   const members = ((await ask("SMEMBERS", name)) as readonly string[]).toSorted();
-  if (members.length === 0) return [];
+  // The users of earlier releases may not run newer commands, so the RDB type says whether any member expires.
+  const type = ((await ask("DUMP", name)) as string | null)?.codePointAt(0) ?? 0;
+  if (type !== 34 && type !== 35) return members;
   const words = members.map((member) => Buffer.from(member, "latin1"));
   const times = (await ask(
     "SPEXPIRETIME",
