@@ -120,6 +120,7 @@ describe.skipIf(missingRedis() !== null)("ferrite import --scan with keyspace ev
     const { source, target, sides } = await startSides([
       ...MANAGED,
       "client-output-buffer-limit pubsub 0 0 0",
+      "busy-reply-threshold 600000",
     ]);
     await source.call("SET", "flushed", "1");
     const job = startImport([...sides, "--scan", "--follow"]);
@@ -128,6 +129,18 @@ describe.skipIf(missingRedis() !== null)("ferrite import --scan with keyspace ev
     await source.call("EVAL", script, "0", String(CHANGED_KEYS_MAX + 10));
     await eventually(async () => expect(await target.call("DBSIZE")).toBe(0));
     expect([await job.stop(), job.world.errors.includes("broke")]).toEqual([0, false]);
+  });
+
+  test("waits while a long script makes the source reply BUSY", async () => {
+    const { source, target, sides } = await startSides([...MANAGED, "busy-reply-threshold 10"]);
+    const job = startImport([...sides, "--scan", "--follow"]);
+    await job.says("all keys are copied");
+    const script = source.ask([["EVAL", "while true do end", "0"]]);
+    await job.says("BUSY");
+    await source.call("SCRIPT", "KILL");
+    await script;
+    await source.call("SET", "later", "1");
+    expect([await job.stop(), await target.call("GET", "later")]).toEqual([0, "1"]);
   });
 
   test("follows every primary of a Redis Cluster", async () => {

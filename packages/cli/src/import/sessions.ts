@@ -321,7 +321,11 @@ export function infoFields(info: string): ReadonlyMap<string, string> {
 }
 
 /** Returns a reply that is not an error. @throws CliError, which is "unreachable" if the error is temporary */
-export function accepted({ where }: Requester, command: string, reply: RespValue): RespValue {
+export function accepted(
+  { where }: Pick<Requester, "where">,
+  command: string,
+  reply: RespValue,
+): RespValue {
   if (!(reply instanceof RespError)) return reply;
   const code = TEMPORARY.test(reply.text) ? "unreachable" : "refused";
   throw new CliError(code, `${where} refuses ${command}: ${printable(reply.text)}`);

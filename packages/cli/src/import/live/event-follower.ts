@@ -4,15 +4,20 @@
  */
 import type { Socket } from "node:net";
 import { formatHostPort } from "@ferrite/node/config";
-import { encodeCommands, RespError, respReader } from "../../connection/resp-value.ts";
+import {
+  encodeCommands,
+  itemsOf,
+  respReader,
+  type RespValue,
+} from "../../connection/resp-value.ts";
 import { CliError, unreachable } from "../../errors.ts";
 import { inTurns, pause } from "../../stop-signal.ts";
-import { printable } from "../../terminal/table.ts";
 import { compareAll, compareSome, type ComparisonReport } from "../compare/comparison.ts";
 import { counted } from "../import-report.ts";
 import { keyId, takeKeys, toBytes, KEYS_AT_ONCE, type DatabaseKey } from "../keys.ts";
 import { readLibraries, writeLibraries } from "../libraries.ts";
 import {
+  accepted,
   OUTAGE_TIMEOUT_MS,
   readInfo,
   reconnecting,
@@ -40,15 +45,11 @@ function subscribe(
   where: string,
   onEvent: (key: DatabaseKey) => void,
 ): Subscription {
-  const waiting: PromiseWithResolvers<void>[] = [];
+  const waiting: PromiseWithResolvers<RespValue>[] = [];
   const broken = new CliError("unreachable", `${where}: the connection for keyspace events broke`);
   const reader = respReader("latin1", (reply) => {
-    if (reply instanceof RespError) {
-      const text = `${where} refuses PSUBSCRIBE: ${printable(reply.text)}`;
-      return waiting.shift()?.reject(new CliError("refused", text));
-    }
-    const [kind, , channel, message] = reply as readonly string[];
-    if (kind !== "pmessage") return waiting.shift()?.resolve();
+    const [kind, , channel, message] = itemsOf(reply) as readonly string[];
+    if (kind !== "pmessage") return waiting.shift()?.resolve(reply);
     const [, form, database, rest] = CHANNEL.exec(channel) ?? [];
     const [name, event] = form === "space" ? [rest, message] : [message, rest];
     if (form !== undefined && event !== "keymiss") onEvent({ database: Number(database), name });
@@ -61,11 +62,11 @@ function subscribe(
   void ended.then(() => waiting.splice(0).forEach(({ reject }) => reject(broken)));
   const confirm = async (): Promise<void> => {
     if (socket.destroyed) throw broken;
-    const confirmed = Promise.withResolvers<void>();
+    const confirmed = Promise.withResolvers<RespValue>();
     waiting.push(confirmed);
     socket.write(SUBSCRIBE);
     const timer = setTimeout(() => socket.destroy(), SNAPSHOT_SILENCE_MS);
-    await confirmed.promise.finally(() => clearTimeout(timer));
+    accepted({ where }, "PSUBSCRIBE", await confirmed.promise.finally(() => clearTimeout(timer)));
   };
   return Object.assign(confirm, { close: () => void socket.destroy() });
 }
