@@ -227,12 +227,11 @@ describe.skipIf(missing !== null)(
 
     test("fails if it must copy a key after a command that Ferrite lacks, and the source refuses to DUMP that key", async () => {
       const world = new FakeWorld();
-      await theirs.askOne("XADD", "stream", "1-1", "a", "b");
       const copied = importWithout("-dump", world, "--follow");
       await expect.poll(() => world.errors, { timeout: 100_000 }).toContain("all keys are copied");
-      await theirs.askOne("XIDMPRECORD", "stream", "producer", "id", "1-1");
+      await theirs.askOne("ARSET", "array", "0", "value");
       expect(await copied).toBe(1);
-      expect(world.errors).toContain('refuses DUMP of "stream": NOPERM');
+      expect(world.errors).toContain('refuses DUMP of "array": NOPERM');
     });
 
     test("suggests the --from option if a URL is passed in place of a file name", async () => {
@@ -284,7 +283,7 @@ describe.skipIf(missing !== null)(
         const world = new FakeWorld();
         expect(await runImport(world, ...option), world.errors).toBe(0);
         expect(await ours.askOne("INFO", "commandstats")).toMatch(
-          option.length === 0 ? /import\|apply:calls=(?:[5-9]|\d\d)/ : "cmdstat_xadd:calls=11997,",
+          /import\|apply:calls=(?:[5-9]|\d\d)/,
         );
         expect(await streamInfo(ours)).toBe(await streamInfo(theirs));
         await expectSame();

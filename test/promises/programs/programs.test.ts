@@ -15,7 +15,13 @@ import { runOnNewCluster, surveyOffers, type Survey } from "./survey.ts";
 const ROOT = join(import.meta.dirname, "../../..");
 
 /** Intended changes to the public interface. Each key is the message that reports a change, and its value is the reason. */
-const CORRECTED: Readonly<Record<string, string>> = {};
+const CORRECTED: Readonly<Record<string, string>> = Object.fromEntries(
+  [
+    'the command "ferrite.import|apply" has categories "@dangerous @slow @write" and not "@slow @write"',
+    'the command "ferrite.import|begin" has flags "admin noscript" and not "noscript write"',
+    'the command "ferrite.import|begin" has categories "@admin @dangerous @slow" and not "@slow @write"',
+  ].map((change) => [change, "any user that could write could keep expired keys in memory"]),
+);
 
 /** The tools that the programs need besides `ferrite`. */
 const missing = ["redis-cli", "curl"].filter((name) => findProgram(name) === null);

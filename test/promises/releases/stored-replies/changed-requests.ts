@@ -37,4 +37,5 @@ export const CHANGED_REQUESTS: readonly string[][] = requestsOf([
   "PEXPIREAT @number 1800000000050000",
   "TIME",
   "UNLOCK @missing owner",
+  "XREAD MAXCOUNT 1 STREAMS @stream 0",
 ]);

@@ -3,9 +3,10 @@ import { ArgumentRange } from "../arguments/argument-range.ts";
 import { READ_NS, largestOption, SEEK_NS, WALK_NS } from "../costs.ts";
 import { integerAt } from "../arguments/integer.ts";
 import type { Cost, Estimate } from "../views/budget-view.ts";
+import { LEVEL_0_4 } from "../../feature-level.ts";
 import { chargesNames } from "../../replay/level-rules.ts";
 import { readEdge, readId } from "./parse-stream-id.ts";
-import { parseReadOptions } from "./read-options.ts";
+import { parseReadOptions, type ReadOptions } from "./read-options.ts";
 import { policyAt, progressOfGroups, type ReferencePolicy } from "./references.ts";
 import { TrimOptions } from "./trim-options.ts";
 
@@ -101,8 +102,13 @@ export function streamRangeCost(fromIndex: number, toIndex: number): Cost {
   };
 }
 
+/** Every release has charged CLAIM, also below the level at which a read accepts it. */
+function chargedOptions({ argv, featureLevel }: Estimate, isGroup: boolean): ReadOptions | string {
+  return parseReadOptions(argv, isGroup, Math.max(featureLevel, LEVEL_0_4));
+}
+
 export const streamReadCost: Cost = (estimate) => {
-  const options = parseReadOptions(estimate.argv, false);
+  const options = chargedOptions(estimate, false);
   if (typeof options === "string") return;
   const { keysFrom, streams, most } = options;
   for (let index = keysFrom; index < keysFrom + streams; index++) {
@@ -125,7 +131,7 @@ function addClaims(estimate: Estimate, pending: number, most: number): void {
 
 export const groupReadCost: Cost = (estimate) => {
   const { argv, keyspace } = estimate;
-  const options = parseReadOptions(argv, true);
+  const options = chargedOptions(estimate, true);
   if (typeof options === "string") return;
   const { group, range } = keyspace.streams;
   const { keysFrom, streams, most } = options;
