@@ -25,6 +25,9 @@ const REVIEW_MS = 100;
 const WALL_TIME_FACTOR_MAX = 4;
 /** The expected apply time of a competing user's writes in flight, if it has all of the time. It begins at one script. */
 export const WINDOW_MICROSECONDS_MAX = 20_000;
+/** What a write and each of its bytes cost outside apply, where the nodes copy, send and store many users' writes together. */
+const WRITE_MS = 0.005;
+const WRITE_BYTE_MS = 0.000_04;
 const WINDOW_DECAY = 0.8;
 const SLOW_WRITE_DECAY = 7 / 8;
 
@@ -194,6 +197,17 @@ export class UserAccounts {
     if (this.#dueAtMs(account) > this.#sinceMs) return true;
     const { queuedMicroseconds: queued, windowMicroseconds, waiters } = account;
     return isWrite && queued > 0 && (queued >= windowMicroseconds || waiters.length > 0);
+  }
+
+  /** The running user, who `isLimited`, submits a write. */
+  submits(account: UserAccount, bytes: number): void {
+    const costMs = WRITE_MS + bytes * WRITE_BYTE_MS;
+    const sinceMs = this.#sinceMs;
+    // The cost is only an estimate, so it must not slow down a user to whom the others leave all the time.
+    const othersMs = costMs / account.share - costMs;
+    account.shareDueAtMs = Math.max(account.shareDueAtMs, sinceMs - SHARE_BURST_MS) + othersMs;
+    account.budgetDueAtMs =
+      Math.max(account.budgetDueAtMs, sinceMs - BUDGET_BURST_MS) + costMs / account.budgetShare;
   }
 
   /** Calls `resume` when `holds` may have another result. */

@@ -9,6 +9,8 @@ interface Load {
   /** The time from a reply to the next request. */
   readonly pauseMs?: number;
   readonly untilMs?: number;
+  /** If set, each request is a write of this size. */
+  readonly writeBytes?: number;
 }
 
 /** Serves one connection of each user for 100 s. Returns each user's part of that time, and how long it was held back. */
@@ -38,6 +40,7 @@ function serve(loads: readonly Load[]): { part: number; waitedMs: number }[] {
         client.nextMs = Infinity;
         accounts.wait(account, () => (client.nextMs = nowMs));
       } else {
+        if (account.isLimited && client.writeBytes) accounts.submits(account, client.writeBytes);
         nowMs += client.requestMs;
         client.nextMs = nowMs + (client.pauseMs ?? 0);
       }
@@ -70,6 +73,12 @@ it("a busy user gets the time that a modest one leaves, and the modest one never
   const [modest, busy] = serve([{ requestMs: 1, pauseMs: 50 }, { requestMs: 5 }]);
   expect(modest.waitedMs).toBe(0);
   expect(busy.part).toBeGreaterThan(0.9);
+});
+
+it("large writes count by their size against work-per-sec, but hardly slow down a user beside a nearly idle one", () => {
+  const writer = { requestMs: 1, writeBytes: 100_000 };
+  expect(serve([{ ...writer, rules: "on work-per-sec=100" }])[0].part).toBeCloseTo(0.02, 2);
+  expect(serve([writer, { requestMs: 1, pauseMs: 900 }])[0].part).toBeGreaterThan(0.95);
 });
 
 it("a user stops waiting soon after the other has gone", () => {

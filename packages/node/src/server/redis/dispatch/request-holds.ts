@@ -33,6 +33,8 @@ export class RequestHolds {
         host.accounts.wait(account, client.holdRequest());
         return DEFERRED;
       }
+      if (command.kind === "write")
+        host.accounts.submits(account, argv.ends[argv.count - 1] - argv.starts[0]);
     }
     return this.#awaitEviction(command, argv);
   }
