@@ -119,6 +119,7 @@ export const READERS: Readonly<Record<string, Reader>> = {
       },
     },
   },
+  "docs/operating/sharing.md": { has: CLUSTER },
   "docs/operating/undo.md": undoReader(DEV_IS_UP),
   "docs/operating/standby.md": {
     has: `begin '${DEV_IS_UP}' 'ferrite dev --set region=east'${SHARD_NODE}
