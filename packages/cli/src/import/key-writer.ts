@@ -138,6 +138,7 @@ export class KeyWriter {
   readonly #report: ImportReport;
   readonly #onConflict: OnConflict;
   readonly #underWay: Promise<void>[] = [];
+  #sizesBefore: Promise<ReadonlyMap<number, number>> | undefined;
   #batch: Writable[] = [];
   #batchBytes = 0;
 
@@ -180,7 +181,11 @@ export class KeyWriter {
   }
 
   async #run(batch: readonly Writable[]): Promise<void> {
-    const keys = this.#onConflict === "skip" ? await this.#absent(batch) : batch;
+    // Conflicts are looked for in advance, because a refusal names only a few.
+    const mayConflict =
+      this.#onConflict === "skip" &&
+      (await (this.#sizesBefore ??= this.#target.cluster?.sizes()))?.size !== 0;
+    const keys = mayConflict ? await this.#absent(batch) : batch;
     const existing = await writeKeys(this.#target, keys, this.#onConflict);
     // The channel also sees keys that have expired and are not removed yet.
     const expired = await this.#absent(existing);

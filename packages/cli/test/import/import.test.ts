@@ -242,6 +242,7 @@ describe("ferrite import", () => {
       "~*",
       "+@read",
       "+select",
+      "+info",
       "+ferrite.import",
     );
     const environment = { FERRITE_PASSWORD: "secret" };
