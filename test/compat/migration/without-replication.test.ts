@@ -131,6 +131,26 @@ describe.skipIf(missingRedis() !== null)("ferrite import --scan with keyspace ev
     expect([await job.stop(), job.world.errors.includes("broke")]).toEqual([0, false]);
   });
 
+  test("ends with the source's current function libraries, and keeps the cluster's own", async () => {
+    const { source, target, sides } = await startSides();
+    const load = (name: string, result: number): Request => [
+      "FUNCTION",
+      "LOAD",
+      "REPLACE",
+      `#!lua name=${name}\nredis.register_function('${name}', function() return ${result} end)`,
+    ];
+    await source.ask([load("changed", 1), load("deleted", 1)]);
+    await target.ask([load("own", 3)]);
+    const job = startImport([...sides, "--scan", "--follow"]);
+    await job.says("all keys are copied");
+    await source.ask([load("changed", 2), ["FUNCTION", "DELETE", "deleted"]]);
+    expect(await job.stop(), job.world.output).toBe(0);
+    const results = await target.ask(
+      ["changed", "own", "deleted"].map((name) => ["FCALL", name, "0"]),
+    );
+    expect(results).toEqual([2, 3, expect.objectContaining({ text: "ERR Function not found" })]);
+  });
+
   test("waits while a long script makes the source reply BUSY", async () => {
     const { source, target, sides } = await startSides([...MANAGED, "busy-reply-threshold 10"]);
     const job = startImport([...sides, "--scan", "--follow"]);

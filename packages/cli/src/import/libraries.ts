@@ -3,7 +3,7 @@ import type { Requester } from "../connection/node-session.ts";
 import { RespError, itemsOf, type RespValue } from "../connection/resp-value.ts";
 import type { ImportReport } from "./import-report.ts";
 import type { OnConflict, Request } from "./key-request.ts";
-import type { Target } from "./import-channel.ts";
+import type { ImportChannel, Target } from "./import-channel.ts";
 
 const ENDS_ALL =
   "the source deleted all of its libraries; the imported ones are kept, because a flush would " +
@@ -24,6 +24,21 @@ export async function writeLibraries(
     report.seenLibraries.add(code.toString("latin1"));
     const command = ["FUNCTION", "LOAD", ...replace, code];
     if (await runLibraryCommand(target, command, report)) report.libraries++;
+  }
+}
+
+/** Deletes the imported libraries that the source has since deleted or replaced. `codes` are its current ones. @throws CliError */
+export async function removeOutdatedLibraries(
+  channel: ImportChannel,
+  codes: readonly Buffer[],
+  report: ImportReport,
+): Promise<void> {
+  const current = new Set(codes.map((code) => code.toString("latin1")));
+  for (const code of report.seenLibraries.difference(current)) {
+    report.seenLibraries.delete(code);
+    if (!(await hasLibrary(channel.cluster.first, code))) continue;
+    if (await runLibraryCommand(channel, ["FUNCTION", "DELETE", libraryName(code)!], report))
+      report.libraries = Math.max(0, report.libraries - 1);
   }
 }
 

@@ -15,7 +15,7 @@ import { inTurns, pause } from "../../stop-signal.ts";
 import { compareAll, compareSome, type ComparisonReport } from "../compare/comparison.ts";
 import { counted } from "../import-report.ts";
 import { keyId, takeKeys, toBytes, KEYS_AT_ONCE, type DatabaseKey } from "../keys.ts";
-import { readLibraries, writeLibraries } from "../libraries.ts";
+import { readLibraries, removeOutdatedLibraries, writeLibraries } from "../libraries.ts";
 import {
   accepted,
   OUTAGE_TIMEOUT_MS,
@@ -218,7 +218,9 @@ export class EventFollower {
 
   async #copyDefinitions(): Promise<void> {
     const { sides, channel, report, indexes } = this.#options;
-    await writeLibraries(channel, await readLibraries(sides.source.first, report), this.#options);
+    const codes = await readLibraries(sides.source.first, report);
+    await removeOutdatedLibraries(channel, codes, report);
+    await writeLibraries(channel, codes, this.#options);
     await indexes?.copy();
   }
 
