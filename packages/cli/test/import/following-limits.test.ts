@@ -64,3 +64,23 @@ it("the replication link fails if the source server sends nothing for SNAPSHOT_S
   (timeouts.mock.contexts[at - 1] as Socket).emit("timeout");
   await expect(opening).rejects.toThrow(`no data within ${SNAPSHOT_SILENCE_MS} ms`);
 });
+
+it("a link that got the reply of SYNC fails if the message that marks its position does not arrive within SNAPSHOT_SILENCE_MS", async () => {
+  const server = createServer((socket) =>
+    socket.once("data", () => {
+      socket.write("+OK\r\n".repeat(3));
+      socket.once("data", () => socket.write("$0\r\n"));
+    }),
+  );
+  onTestFinished(() => void server.close());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const { port } = server.address() as AddressInfo;
+  const session = new NodeSession({ host: "127.0.0.1", port }, { tls: null, timeoutMs: 30_000 });
+  const link = await ReplicaLink.open(session);
+  onTestFinished(() => link.close());
+  const start = globalThis.setTimeout;
+  vi.spyOn(globalThis, "setTimeout").mockImplementation(((run: () => void, ms: number) =>
+    start(run, ms === SNAPSHOT_SILENCE_MS ? 1 : ms)) as typeof setTimeout);
+  vi.spyOn(session, "ask").mockResolvedValue([0, "role:master\r\n"]);
+  await expect(link.findPosition(session)).rejects.toThrow("was not replicated within");
+});

@@ -156,6 +156,10 @@ export class ReplicaLink {
       throw refusesReplicas(this.#where, "it takes the command for SYNC");
     const end = `${mark}\r\n$${mark.length}\r\n${mark}\r\n`;
     let [tail, streamBytes] = ["", 0];
+    const late = new Error(
+      `a published message was not replicated within ${SNAPSHOT_SILENCE_MS} ms`,
+    );
+    using _deadline = setTimeout(() => this.#socket.destroy(late), SNAPSHOT_SILENCE_MS);
     while (!tail.includes(end)) {
       const piece = await this.#source.takeSome(PIECE_BYTES);
       this.#early.push(piece);
