@@ -42,8 +42,8 @@ export class Deadlines {
   }
 
   /**
-   * Visits keys with their numbers of expired elements until the total reaches `limit`. Returns the total. The keys that `isKept`
-   * accepts are passed over, up to a limit, after which the next call continues.
+   * Visits keys with their numbers of expired elements until the total reaches `limit`. Returns the total. It skips the keys for
+   * which `isKept` returns true. After too many of them it stops, and the next call continues there.
    */
   visitDue(
     nowMs: number,
